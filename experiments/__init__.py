@@ -2,6 +2,7 @@
 
 cli/      the commands and their options
 tools/    optional: searches for bugs, the debugger, capacity, the course, the web UI and the pytest plugin
+pipeline/ reads and counts what a screen or a page shows, and hands it to the view; all commands share it
 views/    output: the terminal, HTML reports, notebooks, exporters such as Prometheus and Grafana, and the reference
 compare/  tests which design is better, and builds the table of designs with its rows and columns
 run/      executes plans, one or many; it and compare/ don't import each other

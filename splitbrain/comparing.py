@@ -20,10 +20,10 @@ from splitbrain.experiments.compare.metrics.of_users import user_records
 from splitbrain.experiments.compare.sides import named
 from splitbrain.experiments.compare.sides import pairing as sides
 from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
+from splitbrain.experiments.pipeline.documents import document_of
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.views.designs.document import document_of
 from splitbrain.experiments.views.notebook.design_frame import design_frame, require_pandas
 from splitbrain.results import Run, Runs
 
@@ -67,7 +67,7 @@ class Comparison:
 
     def _repr_html_(self) -> str:
         """The page in a frame of its own, so that its styles and scripts can't reach the notebook."""
-        from splitbrain.experiments.views.report.bundle import with_runs  # here: it loads DuckDB
+        from splitbrain.experiments.pipeline.bundle import with_runs  # here: it loads DuckDB
         from splitbrain.experiments.views.report.comparison_page import PageOptions
 
         is_baseline_chosen = self._gate is not None or self._compared.is_baseline_chosen
@@ -93,7 +93,7 @@ class Comparison:
 
     def text(self, *, full: bool = False) -> str:
         """What `splitbrain compare` prints, or with `full` what `--full` does."""
-        from splitbrain.experiments.views.terminal.comparison_view import print_comparison
+        from splitbrain.experiments.pipeline.comparisons import print_comparison
         from splitbrain.experiments.views.terminal.output import console  # here: they load click and rich
 
         out = StringIO()

@@ -21,18 +21,17 @@ from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.compare.sides.pairing import NewestRuns
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
+from splitbrain.experiments.pipeline.designs import shown_table
+from splitbrain.experiments.pipeline.documents import document_of
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.filters import NO_FILTER
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.views.designs.document import document_of
-from splitbrain.experiments.views.designs.order import shown_table
 from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 from splitbrain.experiments.views.terminal.output import (
     NOT_OK,
     OK,

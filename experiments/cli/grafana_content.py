@@ -10,6 +10,10 @@ from splitbrain.experiments.compare.sides.pairing import as_in_file
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.recording import FaultRecord
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import judged_together
+from splitbrain.experiments.pipeline.scenarios import harm_table
+from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.meters.about import point_label
@@ -22,13 +26,8 @@ from splitbrain.experiments.views.exporters.grafana.live_panels import live_pane
 from splitbrain.experiments.views.exporters.grafana.panels import Panel, meter_panels, panels_of, panels_with
 from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series
 from splitbrain.experiments.views.exporters.remote_write import Sent
-from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.terminal.ending import ending_of
-from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.plain_console import PlainConsole
-from splitbrain.experiments.views.terminal.screen import print_screen
-from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 DAY_NS = 86_400 * SECOND
 MAX_PERIOD_DAYS = 14  # with its margins and its lookback, a query then reads less than the 30 days of hosted services
@@ -67,9 +66,7 @@ def _screen(runs: Sequence[StoredRun]) -> str:
         shown, total, judgement = complete, len(complete), judged_together(complete, whole=True)
     else:
         shown, total, judgement = done, len(runs), GroupJudgement((), (), ok=all(run.summary.ok for run in done))
-    ending = ending_of(shown)
-    if not print_survival(out, shown, origin.group, judgement, total=total, ending=ending):
-        print_screen(out, shown, origin.group, judgement, total=total, ending=ending, is_whole=True)
+    print_runs(out, shown, origin.group, judgement, total=total, ending=ending_of(shown), is_whole=True)
     if not has_all:
         out.print(f"note: not judged as a group, with {len(complete)} of its {counted(origin.group_size, 'run')}")
     return text.getvalue()

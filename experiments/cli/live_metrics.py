@@ -8,12 +8,12 @@ from typing import Protocol
 
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.pipeline.requests import with_classes
 from splitbrain.experiments.results.meters.meters import Metric
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.views.exporters.openmetrics import SECOND, Series, sample_times_ns
-from splitbrain.experiments.views.exporters.request_classes import with_classes
 from splitbrain.experiments.views.exporters.result_metrics import result_metrics
 from splitbrain.experiments.views.exporters.scrape import Endpoint
 from splitbrain.experiments.views.terminal.output import warn

@@ -11,20 +11,21 @@ from typing import Any
 import click
 from rich.console import Console
 
+from splitbrain.cluster.journal import Traffic
 from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.pipeline.requests import with_classes
 from splitbrain.experiments.results.calm_runs import measured_in_group, measured_together
 from splitbrain.experiments.results.meters.about import about
 from splitbrain.experiments.results.meters.group_meters import MAX_GROUPS
 from splitbrain.experiments.results.opening import find_runs
-from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store import StoredRun, load_recording, tables
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters import openmetrics
-from splitbrain.experiments.views.exporters.entries import recorded
+from splitbrain.experiments.views.exporters.entries import entries
 from splitbrain.experiments.views.exporters.files import write_lines
 from splitbrain.experiments.views.exporters.guard import guard_output
-from splitbrain.experiments.views.exporters.request_classes import with_classes
 from splitbrain.experiments.views.exporters.result_metrics import result_metrics
 from splitbrain.experiments.views.terminal.durations import option_ns
 from splitbrain.experiments.views.terminal.omissions import Omissions
@@ -113,7 +114,7 @@ def series(
     Args:
         group: the runs that it is shown with. It exports the metrics that their plans name too.
     """
-    recording, traffic = recorded(stored)
+    recording, traffic = _recorded(stored)
     sampled = openmetrics.series_of(
         recording,
         about(stored.plan, stored.origin),
@@ -128,6 +129,18 @@ def series(
             omissions.warn(f"run {stored.origin.run} is large, so its samples are {apart}; --step sets another time")
         _count_omitted(recording, sampled, omissions, run=stored.origin.run)
     return with_classes(sampled, stored.origin.run, stored.path, stored.summary)
+
+
+def _recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
+    """A run's recording, and its hosts' message counts over time.
+
+    An interrupted run has only its journals, so only its total number of messages is known.
+    """
+    recording, traffic = load_recording(stored.path), []
+    if tables.written(stored.path):
+        reports = entries(stored, [Traffic])
+        traffic = [(entry.time_ns, entry.item) for entry in reports if isinstance(entry.item, Traffic)]
+    return recording, traffic
 
 
 def _count_omitted(recording: Recording, sampled: openmetrics.Series, omissions: Omissions, *, run: str) -> None:

@@ -21,6 +21,9 @@ from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned, with_sort
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
+from splitbrain.experiments.pipeline import bundle
+from splitbrain.experiments.pipeline.run_pages import page_of_run
+from splitbrain.experiments.pipeline.side_pages import sides_of_group
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
@@ -30,11 +33,8 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.exporters.guard import REPORT, guard_output
-from splitbrain.experiments.views.report import bundle
-from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import PageOptions, sides_of_group
+from splitbrain.experiments.views.report.comparison_page import PageOptions
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
 
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
@@ -164,7 +164,7 @@ def _written(
 
 def _run_page(stored: StoredRun, *, steps: bool) -> Page:
     with opened(stored) as source:
-        page = run_page(source, run_commands(source))
+        page = page_of_run(source)
     if not steps and not _is_short_failure(stored):
         return page
     from splitbrain.experiments.tools.debug.debugger.page import (

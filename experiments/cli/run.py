@@ -24,6 +24,15 @@ from splitbrain.experiments.define.plan.repeatable import known_to_repeat, why_n
 from splitbrain.experiments.define.plan.scenarios import table_estimate
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.warning_table import Warn
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import (
+    answer_about_runs,
+    group_cases,
+    group_document,
+    judged_together,
+    name_stored_runs,
+    table_cases,
+)
 from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.beginning import begin_group, is_table
@@ -32,15 +41,7 @@ from splitbrain.experiments.run.request import Changes, RunRequest
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.terminal.ending import NO_ENDING, ending_of
-from splitbrain.experiments.views.terminal.group_answer import (
-    answer_about_runs,
-    group_cases,
-    group_document,
-    judged_together,
-    name_stored_runs,
-    table_cases,
-)
+from splitbrain.experiments.views.terminal.ending import NO_ENDING
 from splitbrain.experiments.views.terminal.junit import junit_option
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
@@ -349,21 +350,18 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         has_screen, code = False, INTERRUPTED
 
     def view(out: Console) -> None:
-        from splitbrain.experiments.results.harms.runs import Run
-        from splitbrain.experiments.views.terminal.group_view import print_group
-        from splitbrain.experiments.views.terminal.run_view import print_claims, print_metrics, run_view
-        from splitbrain.experiments.views.terminal.screen import print_screen
-        from splitbrain.experiments.views.terminal.survival_screen import print_survival
+        from splitbrain.experiments.pipeline.screens import print_run, print_runs
+        from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
+        from splitbrain.experiments.results.survival.fault_variants import shown_survival
+        from splitbrain.experiments.views.terminal.run_view import print_claims, print_metrics
 
         if not has_screen:
             return
-        if print_survival(out, finished, group, judgement, total=total, is_full=is_full, ending=ending):
-            return
-        if total > 1 or not is_full:
-            (print_group if is_full else print_screen)(out, finished, group, judgement, total=total, ending=ending)
+        if total > 1 or not is_full or shown_survival(runs_with_summaries(finished)):
+            print_runs(out, finished, group, judgement, total=total, is_full=is_full, ending=ending)
             return
         for done in finished:
-            run_view(out, done.path, done.plan, done.summary)
+            print_run(out, done.path, Run(done.plan, done.summary))
             print_metrics(out, {"value": [Run(done.plan, done.summary)]})
         print_claims(out, judgement.claims)
 

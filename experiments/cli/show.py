@@ -12,8 +12,11 @@ from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.define.selection import Selection, only_name
+from splitbrain.experiments.pipeline.group_answer import run_document
+from splitbrain.experiments.pipeline.screens import print_run
 from splitbrain.experiments.results.calm_runs import calm_runs_of, measured_in_group, with_harms_of
-from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries, stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
 from splitbrain.experiments.results.store import StoredRun, StoreError
@@ -23,9 +26,8 @@ from splitbrain.experiments.results.store.marks import read_marks
 from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
-from splitbrain.experiments.views.terminal.group_answer import run_document
 from splitbrain.experiments.views.terminal.output import Answer, answering, incomplete, is_json_output, store_option
-from splitbrain.experiments.views.terminal.run_view import print_metrics, run_view
+from splitbrain.experiments.views.terminal.run_view import print_metrics
 
 
 @click.command
@@ -89,6 +91,7 @@ def _answer(
         show_group,
         show_markdown,
     )
+    from splitbrain.experiments.pipeline.scenarios import harm_table
     from splitbrain.experiments.views.terminal.survival_screen import print_cell
 
     if is_cell and markdown:
@@ -103,7 +106,7 @@ def _answer(
         answer = _run(stored, labels=labels)
 
         def view(out: Console) -> None:
-            print_cell(out, cell)
+            print_cell(out, cell, harm_table(cell))
             answer.view(out)
 
         return answer._replace(view=view)
@@ -136,7 +139,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             out.print(f"check:  splitbrain check {stored.origin.run}")
         elif summary is not None:
             calm = runs_with_summaries(calm_runs_of(stored))
-            run_view(out, stored.path, stored.plan, summary, calm)
+            print_run(out, stored.path, Run(stored.plan, summary), calm=calm)
         if summary is not None:
             print_metrics(out, {"value": [Run(stored.plan, summary)]}, labels=labels)
 

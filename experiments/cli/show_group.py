@@ -7,6 +7,10 @@ from rich.console import Console
 
 from splitbrain.experiments.define.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.define.scenario import OWN, UNTITLED
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import group_document, judged_together
+from splitbrain.experiments.pipeline.scenarios import harm_table
+from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.calm_runs import measured_together, with_harms_of
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.overview.stopped_runs import with_metrics
@@ -21,12 +25,10 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.views.scenarios.markdown import group_lines
 from splitbrain.experiments.views.tables.markdown import paragraphs
-from splitbrain.experiments.views.terminal.ending import ending_of
-from splitbrain.experiments.views.terminal.group_answer import group_document, judged_together
-from splitbrain.experiments.views.terminal.group_view import print_group, runs_by_variant
+from splitbrain.experiments.views.terminal.group_view import runs_by_variant
 from splitbrain.experiments.views.terminal.output import Answer, is_json_output
 from splitbrain.experiments.views.terminal.run_view import print_metrics
-from splitbrain.experiments.views.terminal.survival_screen import gravest_place, print_survival
+from splitbrain.experiments.views.terminal.survival_screen import gravest_place
 
 _Choice = TypeVar("_Choice")
 
@@ -55,8 +57,7 @@ def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, on
         for run in runs:
             if run.state in ("running", "cut off"):
                 out.print(f"run {run.origin.run} is {run.state}; it has not been checked")
-        if not print_survival(out, shown, name, judgement, total=len(runs), is_full=True, ending=ending):
-            print_group(out, shown, name, judgement, total=len(runs), ending=ending)
+        print_runs(out, shown, name, judgement, total=len(runs), is_full=True, ending=ending)
         if labels:
             out.print()
             print_metrics(out, runs_by_variant(shown), labels=True)
@@ -79,7 +80,8 @@ def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     """Show a group's table of scenarios in Markdown."""
     done = _finished(measured_together(_with_distinct_names(list(runs))))
     lost = paragraphs(f"Lost: {one}" for one in lost_runs(runs))
-    lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(done).markdown(), *lost]
+    table = _table(name, runs, "--markdown")
+    lines = [*group_lines(table, harm_table(table)), *ending_of(done).markdown(), *lost]
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))
 
 

@@ -20,6 +20,9 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import KEY_METRICS, METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in, shortage_metrics
+from splitbrain.experiments.pipeline.ending import ending_of, verdict_document
+from splitbrain.experiments.pipeline.group_answer import answer_about_runs, naming_stored_runs
+from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.calm_runs import measured_together
 from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
@@ -45,10 +48,7 @@ from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.tradeoff import LATENCY, chart_points, points_of, tradeoff_lines
-from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending, ending_of, verdict_document
-from splitbrain.experiments.views.terminal.fitting import print_lines
-from splitbrain.experiments.views.terminal.group_answer import answer_about_runs, naming_stored_runs
-from splitbrain.experiments.views.terminal.group_view import print_group
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.harms_view import width_of
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
@@ -66,8 +66,6 @@ from splitbrain.experiments.views.terminal.output import (
     warn,
 )
 from splitbrain.experiments.views.terminal.run_view import ended
-from splitbrain.experiments.views.terminal.screen import print_screen
-from splitbrain.experiments.views.terminal.survival_screen import print_survival
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 LOST_SHOWN = 5
@@ -221,13 +219,7 @@ def _show(
     if lost:
         more.append(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same command repeats them")
     more.append(f"one row per run: {near(path)}")
-    if print_survival(out, done, grid.name, together, total=len(rows), is_full=is_full, more=more, ending=ending):
-        return
-    if is_full:
-        print_group(out, done, grid.name, together, total=len(rows), ending=ending)
-        print_lines(out, [*chart, *[""] * bool(chart), *more])
-    else:
-        print_screen(out, done, grid.name, together, total=len(rows), chart=chart, more=more, ending=ending)
+    print_runs(out, done, grid.name, together, total=len(rows), is_full=is_full, chart=chart, more=more, ending=ending)
 
 
 def _named(grid: Sweep) -> list[str]:

@@ -1,5 +1,7 @@
 """Output for people and for other programs. Views lay out results, and decide nothing.
 
+A view opens no run and starts no comparison: `experiments/pipeline` hands it its data.
+
 terminal/   the screens of `run` and `show`, and how all commands print
 notebook/   data frames and plots
 report/     self-contained HTML pages and their charts

@@ -6,9 +6,9 @@ import pytest
 from support.command import splitbrain, write
 from support.plans.small import plans_of
 
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables.markdown import markdown_lines
 from splitbrain.experiments.views.tables.summary import MAY_HIDE, NOT_CHECKED
 

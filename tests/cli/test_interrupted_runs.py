@@ -10,9 +10,9 @@ from support.command import SMALL, splitbrain, write
 from support.stores.listing import runs
 
 from splitbrain.chaos.controller import Controller
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.views.periods.table import shown_periods
 
 NEVER_OK = SMALL.replace("availability >= 1%", "availability < 1%").replace("50/s", "5/s")
 

@@ -9,15 +9,16 @@ from support.stores.made_harms import grave
 from support.stores.made_periods import cut, failed, scenarios_of
 
 from splitbrain.experiments.cli import cli
+from splitbrain.experiments.pipeline.scenarios import harm_table, with_strip_series
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.survival.builder import survival_of
+from splitbrain.experiments.results.survival.strips import strip_series
 from splitbrain.experiments.views.scenarios.alike_places import joined_places
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.row_strips import row_strips
 from splitbrain.experiments.views.scenarios.strip_layout import STEPS
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 LENGTHS_MS = {f"stop{number}": 400 + 100 * (number * 5 % 12) for number in range(12)}
 FILE = """
@@ -41,7 +42,8 @@ def store(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def table(store):
-    return harm_table(survival_of(Run(run.plan, run.summary) for run in find_runs(store, "@last-group")))
+    runs = (Run(run.plan, run.summary) for run in find_runs(store, "@last-group"))
+    return with_strip_series(harm_table(survival_of(runs)))
 
 
 @pytest.mark.parametrize(("width", "blocks"), [(50, 3), (80, 2)])
@@ -67,7 +69,9 @@ def test_a_loss_stands_below_its_strip(table):
     cells = tuple(
         cell._replace(statements=(Statement("3 writes lost", "lost"), *cell.statements)) for cell in row.cells
     )
-    text = "\n".join(map(str, fitted_lines(table._replace(rows=(row._replace(cells=cells), *rows)), 80)))
+    text = "\n".join(
+        map(str, fitted_lines(with_strip_series(table._replace(rows=(row._replace(cells=cells), *rows))), 80))
+    )
     assert re.search(r"stop0 +[▁-█].*\n( .*\n)? +3 writes lost +3 writes lost\n", text), text
 
 
@@ -108,6 +112,7 @@ def test_requests_in_flight_are_drawn_with_the_fault_that_failed_them(tmp_path):
     )
     splitbrain("run", write(tmp_path, text), store=tmp_path / "runs")
     runs = [Run(run.plan, run.summary) for run in find_runs(tmp_path / "runs", "@last-group")]
-    strips = row_strips(harm_table(survival_of(runs)).rows, 5)
+    cells = [[cell.design_cell for cell in row.cells] for row in harm_table(survival_of(runs)).rows]
+    strips = row_strips(strip_series(cells, 5))
     assert strips.lengths_ns[0] == pytest.approx(2.2e9, rel=0.01)  # until the longer outage has ended
     assert re.fullmatch(r"██\|.··", strips.marks[0][0])

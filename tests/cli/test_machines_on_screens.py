@@ -7,13 +7,12 @@ from msgspec.structs import replace
 from support.command import splitbrain
 from support.stores.listing import runs
 
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import judged_together
+from splitbrain.experiments.pipeline.screens import print_runs
+from splitbrain.experiments.results.survival import fault_variants
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.views.terminal.ending import ending_of
-from splitbrain.experiments.views.terminal.group_answer import judged_together
-from splitbrain.experiments.views.terminal.group_view import print_group
 from splitbrain.experiments.views.terminal.output import console
-from splitbrain.experiments.views.terminal.screen import print_screen
-from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 FILE = """\
 name: placed
@@ -40,13 +39,12 @@ def on_one_machine(tmp_path_factory):
 
 
 @pytest.mark.parametrize("designs", [["a"], ["a", "b"]])
-@pytest.mark.parametrize(
-    ("view", "options"),
-    [(print_screen, {}), (print_group, {}), (print_survival, {"is_full": False}), (print_survival, {"is_full": True})],
-)
-def test_a_screen_has_the_machine_and_the_note_once(on_one_machine, view, options, designs):
+@pytest.mark.parametrize("has_scenarios", [False, True])
+@pytest.mark.parametrize("is_full", [False, True])
+def test_a_screen_has_the_machine_and_the_note_once(on_one_machine, monkeypatch, is_full, has_scenarios, designs):
     out, done = io.StringIO(), [run for run in on_one_machine if run.plan.variant in designs]
-    view(
-        console(out), done, "g1", judged_together(done, whole=True), total=len(done), ending=ending_of(done), **options
-    )
+    if not has_scenarios:
+        monkeypatch.setattr(fault_variants, "shown_survival", lambda _: None)
+    together = judged_together(done, whole=True)
+    print_runs(console(out), done, "g1", together, total=len(done), ending=ending_of(done), is_full=is_full)
     assert (out.getvalue().count("on 1 machine: 10.0.0.1 (n1, c1)"), out.getvalue().count(NOTE)) == (1, 1)

@@ -17,19 +17,20 @@ from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import RequestColumns
+from splitbrain.experiments.pipeline.group_answer import judged_together
+from splitbrain.experiments.pipeline.periods import shown_periods
+from splitbrain.experiments.pipeline.screens import print_runs, run_series
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
-from splitbrain.experiments.results.harms.evidence.file import read_evidence, write_evidence
+from splitbrain.experiments.results.harms.evidence.file import write_evidence
+from splitbrain.experiments.results.harms.evidence.stored import read_evidence
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
 from splitbrain.experiments.results.store.harms import Harm, Impact, SlowAnswers
 from splitbrain.experiments.results.store.timeline import FaultSteps, LeaderSteps, UserGroup
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.strips.timeline import strips_of
-from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.plain_console import PlainConsole
-from splitbrain.experiments.views.terminal.screen import print_screen
 
 UP = "·" * 50
 DIP = "·" * 10 + "█" * 10 + "·" * 30
@@ -50,6 +51,10 @@ def small(tmp_path_factory):
     return run
 
 
+def strips_with_series(variants):
+    return strips_of(variants, run_series(variants))
+
+
 def with_timeline(run, served=None, **changes):
     """`served` has a request for each step, by region or by region and function: `█` fails, `r` is refused."""
     effects = replace(run.summary.effects, timeline=replace(run.summary.effects.timeline, **changes))
@@ -66,6 +71,7 @@ def with_timeline(run, served=None, **changes):
         read_evidence(run.path).facts,
         span=Span(0, 50),
         faults=(),
+        group_outages=None,
         users=users,
         closed_loops=frozenset(),
         errors=("", "refused: x"),
@@ -94,7 +100,7 @@ def screen_of(folder, text):
 
 
 def by_label(*runs):
-    return {line.label: line.steps for line in strips_of({"": runs}).lines}
+    return {line.label: line.steps for line in strips_with_series({"": runs}).lines}
 
 
 def titles(plan, summary):
@@ -200,7 +206,7 @@ def test_strips_have_colours_in_a_terminal(small):
     plan, summary = with_timeline(small, served={"eu": DIP})
     done = [Finished(path=small.path, plan=plan, summary=summary, recording=None)]
     out = PlainConsole(file=io.StringIO(), width=80, force_terminal=True, color_system="standard", no_color=False)
-    print_screen(out, done, "g1", judged_together(done, whole=True), total=1)
+    print_runs(out, done, "g1", judged_together(done, whole=True), total=1)
     assert f"\x1b[32m{'·' * 10}\x1b[0m\x1b[31m{'█' * 10}\x1b[0m" in out.file.getvalue()
 
 
@@ -363,7 +369,7 @@ def test_a_strip_of_several_seeds_shows_an_outage_that_the_median_hides(small):
     runs = [with_timeline(small, served={"eu": steps}) for steps in (UP, DIP, UP)]
     assert by_label(*runs)["all users"] == DIP.replace("█", "▒")
     assert "leader" not in by_label(*runs)
-    assert "median of 3 runs" in strips_of({"": runs}).legend[-1]
+    assert "median of 3 runs" in strips_with_series({"": runs}).legend[-1]
 
 
 def test_seeds_with_faults_at_different_times_are_not_mixed(small):
@@ -372,19 +378,19 @@ def test_seeds_with_faults_at_different_times_are_not_mixed(small):
         for steps, first in ((UP, 30), (DIP, 10))
     ]
     assert by_label(*runs)["all users"] == UP
-    assert f"seed {small.plan.seed} only" in strips_of({"": runs}).legend[-1]
+    assert f"seed {small.plan.seed} only" in strips_with_series({"": runs}).legend[-1]
 
 
 def test_of_many_faults_the_worst_are_named(small):
     faults = tuple(FaultSteps("crash", f"fault {step}", step, 1, step % 10) for step in range(40))
-    lines = strips_of({"": [with_timeline(small, faults=faults, fault_count=40)]}).lines
+    lines = strips_with_series({"": [with_timeline(small, faults=faults, fault_count=40)]}).lines
     assert [line.fault for line in lines if line.fault] == ["fault 9", "fault 19", "fault 29", "fault 39"]
     assert lines[1].label == "40 faults"
 
 
 def test_equal_strips_of_regions_and_of_variants_merge(small):
     run = with_timeline(small, served={f"r{n}": DIP if n == 7 else UP for n in range(9)}, leaders=())
-    lines = strips_of(dict.fromkeys("abcdef", (run,))).lines
+    lines = strips_with_series(dict.fromkeys("abcdef", (run,))).lines
     assert [line[:2] for line in lines[2:]] == [("a, b, c, d, e, f", "all but r7"), ("", "r7")]
 
 
@@ -403,7 +409,7 @@ def test_the_leaders_of_two_services_are_not_two_at_once(small):
 
 
 def test_a_run_of_an_earlier_release_has_no_strips(small):
-    assert strips_of({"": [Run(small.plan, replace(small.summary, effects=None))]}) is None
+    assert strips_with_series({"": [Run(small.plan, replace(small.summary, effects=None))]}) is None
 
 
 def test_many_variants_begin_with_what_the_file_is_about_and_say_the_rest_once(tmp_path):

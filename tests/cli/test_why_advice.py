@@ -18,6 +18,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.parts import own_settings, settings_within
 from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.pipeline.design_cells import DesignCells
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
@@ -29,7 +30,6 @@ from splitbrain.experiments.tools.debug.advice.design import design_in
 from splitbrain.experiments.tools.debug.advice.safety import objections
 from splitbrain.experiments.tools.debug.debugger.document import document_of
 from splitbrain.experiments.tools.debug.debugger.target import opened_target
-from splitbrain.experiments.views.scenarios.cells import DesignCells
 
 TABLE = """\
 name: timers

@@ -12,11 +12,11 @@ from support.laws.harm_files import draw_faulty_file, draw_further_file, draw_in
 
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.pipeline.designs import design_screen, harms_by_period
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.views.blocks.arranged import arranged
 from splitbrain.experiments.views.blocks.lines import block_lines
-from splitbrain.experiments.views.designs.blocks import harms_by_period, shown_blocks
-from splitbrain.experiments.views.designs.screen import design_screen
+from splitbrain.experiments.views.designs.blocks import shown_blocks
 
 DRAWS = (draw_faulty_file, draw_incident_file, draw_further_file)
 FILES = [*range(6), *(pytest.param(number, marks=pytest.mark.long) for number in range(6, 90))]

@@ -14,9 +14,9 @@ from support import command
 from support.laws.harm_truth import time_ms
 
 import splitbrain
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.query import query
-from splitbrain.experiments.views.periods.table import shown_periods
 
 COMMANDS = """
     WITH reports AS (

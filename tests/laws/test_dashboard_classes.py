@@ -16,7 +16,7 @@ from support.stores.live_samples import live_series
 
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
-from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.meters.families import DUE_FAMILY, ENDED_FAMILY
 

@@ -15,11 +15,12 @@ from support.stores.compared_runs import PLAN, stored
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.pipeline.documents import document_of
+from splitbrain.experiments.pipeline.side_pages import sides_of_group
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.views.designs.document import document_of
 from splitbrain.experiments.views.exporters.sheets import design_columns
 from splitbrain.experiments.views.notebook.design_frame import design_frame
-from splitbrain.experiments.views.report.comparison_page import columns_of, sides_of_group
+from splitbrain.experiments.views.report.comparison_page import columns_of
 
 P50 = "latency_p50_ms"
 SEEDS = (1, 2, 3)

@@ -18,17 +18,17 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.define.plan.short_names import short_values
+from splitbrain.experiments.pipeline.comparisons import print_comparison
+from splitbrain.experiments.pipeline.designs import design_screen
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import judged_together
+from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.views.designs.screen import design_screen
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
-from splitbrain.experiments.views.terminal.ending import ending_of
 from splitbrain.experiments.views.terminal.fitting import height
-from splitbrain.experiments.views.terminal.group_answer import judged_together
 from splitbrain.experiments.views.terminal.group_view import runs_by_variant
 from splitbrain.experiments.views.terminal.output import console
-from splitbrain.experiments.views.terminal.screen import print_screen
 from splitbrain.experiments.views.terminal.screen_notes import problem_lines
 
 FRAME_LINES = 20  # for the headings, the commands and the verdict
@@ -86,7 +86,7 @@ def screen_of(runs):
     done = finished(runs)
     with patch.dict("os.environ", COLUMNS="80", SPLITBRAIN_STORE=str(runs[0].path.parent)):
         out = console(io.StringIO())
-        print_screen(out, done, "g1", judged_together(done, whole=True), total=len(done), ending=ending_of(done))
+        print_runs(out, done, "g1", judged_together(done, whole=True), total=len(done), ending=ending_of(done))
     return out.file.getvalue()
 
 

@@ -18,18 +18,18 @@ import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.scenario import LeftOut, ScenarioPlan
+from splitbrain.experiments.pipeline.ending import ending_of
+from splitbrain.experiments.pipeline.group_answer import GroupJudgement
+from splitbrain.experiments.pipeline.scenarios import harm_table
+from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Harm, Impact
 from splitbrain.experiments.results.store.timeline import PoolSteps, UserGroup
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.scenarios.words import heads
 from splitbrain.experiments.views.tables.markdown import escaped
-from splitbrain.experiments.views.terminal.ending import ending_of
-from splitbrain.experiments.views.terminal.group_answer import GroupJudgement
 from splitbrain.experiments.views.terminal.output import console
-from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
 BASE = {
     "name": "small",
@@ -229,9 +229,7 @@ def test_fifteen_failures_all_stand_on_the_screen(group, designs):
     done = [Finished(path=group.runs[0].stored.path, plan=plan, summary=run, recording=None) for plan, run in runs]
     out = io.StringIO()
     together = GroupJudgement((), (), ok=False)
-    assert print_survival(
-        console(out), done, "g1", together, total=len(done), is_full=designs > 2, ending=ending_of(done)
-    )
+    print_runs(console(out), done, "g1", together, total=len(done), is_full=designs > 2, ending=ending_of(done))
     lines = out.getvalue().splitlines()
     assert list(dict.fromkeys(re.findall(r"long failure no \d+", out.getvalue()))) == [row.title for row in rows]
     assert max(len(line) for line in lines if "splitbrain" not in line) <= 80

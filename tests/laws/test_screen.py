@@ -5,6 +5,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import splitbrain
+from splitbrain.experiments.pipeline.screens import run_series
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.overview.results import overview
@@ -48,7 +49,11 @@ def cells(variants, name):
 
 
 def facts(runs):
-    strips = [line.steps for line in strips_of({"": runs}).lines if not line.label.startswith("leader")]
+    strips = [
+        line.steps
+        for line in strips_of({"": runs}, run_series({"": runs})).lines
+        if not line.label.startswith("leader")
+    ]
     return cells({"": runs}, ""), strips
 
 

@@ -9,9 +9,9 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.define.spec.document import read_tree
 from splitbrain.experiments.define.spec.points import COMMON
+from splitbrain.experiments.pipeline.design_cells import DesignCells
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.survival.builder import survival_of
-from splitbrain.experiments.views.scenarios.cells import DesignCells
 
 ROWS = read_tree(COMMON).plain()["scenarios"]
 OF_ANY_FILE = [name for name, row in ROWS.items() if row["chaos"] and row["places"] not in ("regions", "dependencies")]

@@ -14,11 +14,11 @@ from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.sides.pairing import by_design
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.summary import StepRecord
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables.worst_cell import worst_cell
 
 BASE = {

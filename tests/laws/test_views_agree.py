@@ -15,6 +15,8 @@ from support.outside.grafana_view import results_of
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.measure.metric_titles import short_value
+from splitbrain.experiments.pipeline.periods import shown_periods
+from splitbrain.experiments.pipeline.scenarios import harm_table
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.meters.families import SERVED_FAMILY
 from splitbrain.experiments.results.opening import find_group, find_runs
@@ -22,8 +24,6 @@ from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.views.overview.served import pool_title
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 EXAMPLES = max(3, settings().max_examples // 10)  # each one runs an experiment
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"partition": {"isolate": "n2"}}]

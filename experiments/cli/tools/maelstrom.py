@@ -15,6 +15,7 @@ from splitbrain.experiments.cli.tools import maelstrom_view
 from splitbrain.experiments.cli.tools.maelstrom_options import maelstrom_options, options_of
 from splitbrain.experiments.cli.tools.maelstrom_words import BAD_ARGUMENTS, MaelstromCommand, MaelstromGroup
 from splitbrain.experiments.define.spec import InvalidFile, Problem
+from splitbrain.experiments.pipeline.group_answer import name_stored_runs, naming_stored_runs
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.recorded import load_recording
 from splitbrain.experiments.run.execute import Finished, new_group
@@ -24,7 +25,6 @@ from splitbrain.experiments.tools.maelstrom.experiment import Options, experimen
 from splitbrain.experiments.tools.maelstrom.results import results_of
 from splitbrain.experiments.tools.maelstrom.store import write_results
 from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
-from splitbrain.experiments.views.terminal.group_answer import name_stored_runs, naming_stored_runs
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
     OK,

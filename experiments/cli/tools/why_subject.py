@@ -17,6 +17,7 @@ from splitbrain.experiments.define.plan.scenarios import design_of, row_title, s
 from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.define.selection import only_name
 from splitbrain.experiments.define.spec.catalogue import experiment_file
+from splitbrain.experiments.pipeline.design_cells import DesignCells
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoredRun
@@ -31,7 +32,6 @@ from splitbrain.experiments.tools.debug.advice.design import Plans, design_in, i
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.debug.advice.trials import measure
 from splitbrain.experiments.views.periods.final_state import final_statements
-from splitbrain.experiments.views.scenarios.cells import DesignCells
 from splitbrain.experiments.views.tables.table import HarmCell
 
 

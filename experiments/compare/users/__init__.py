@@ -19,6 +19,7 @@ The table of users
     cell_values.py    a cell, and its value in one run (answered_latency.py: the latency of only the answers)
     cells.py          the cells of all sides
     stored_tables.py  reads a run's table from its evidence
+    one_side.py       the table of runs that are compared with nothing
     lateness.py       one limit for a late answer on all sides
     faults.py         finds unequal faults (cut_tables.py: compares only the time in which they agree)
 

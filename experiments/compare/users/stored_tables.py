@@ -20,8 +20,7 @@ from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.windows import FaultSpan
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
-from splitbrain.experiments.results.harms.evidence.file import read_evidence
-from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import read_evidence, stored_evidence
 from splitbrain.experiments.results.impact.machine_lag import without_lag
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE

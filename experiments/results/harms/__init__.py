@@ -16,7 +16,7 @@ Each line imports only those above it. `experiments/results/store/harms.py` has 
   causes/        what the cluster lacked at each time, and why each request waited or failed
   losses/        the writes that were lost
   evidence/      all that later stages need of a run's recording
-  runs.py        a run's evidence, and its calm run
+  runs.py        a run with its summary, and its calm run
   cells/         the harms of one design over its seeds, and the words that views share
   series.py      a run's requests by class over time, for strips and charts (shares.py: the harmed share of them)
 """

@@ -1,22 +1,15 @@
-"""A run with its summary, its evidence, and its *calm* run, which is one of the same design and seed without faults."""
+"""A run with its summary, and its *calm* run, which is one of the same design and seed without faults."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Sequence
-from contextlib import suppress
-from functools import lru_cache, partial
-from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import NamedTuple, Protocol
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.define.scenario import is_under_chaos
-from splitbrain.experiments.results.store import StoreError, Summary
-from splitbrain.experiments.results.store.folder import read_run
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
-
-if TYPE_CHECKING:  # it imports numpy, which showing a summary does not need
-    from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 
 
 class Run(NamedTuple):
@@ -71,41 +64,3 @@ def _is_calm(plan: Plan) -> bool:
     if scenario := scenario_of(plan):
         return scenario.is_calm or scenario.is_baseline
     return not plan.chaos and plan.order is None
-
-
-def stored_evidence(folder: Path) -> Evidence | None:
-    """The evidence of a stored run; None if its folder can't be read."""
-    from splitbrain.experiments.results.harms.evidence.file import read_evidence, unpacked
-
-    if evidence := read_evidence(folder):
-        return evidence
-    try:
-        changed_ns = max(path.lstat().st_mtime_ns for path in (folder, *folder.iterdir()))
-    except OSError:
-        return None
-    content = _evidence_from_record(folder.absolute(), changed_ns)
-    return unpacked(content) if content else None
-
-
-@lru_cache(maxsize=512)
-def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
-    """The compressed evidence of a run that stored none. Views need it often, so it is cached.
-
-    `_changed_ns` is only a part of the cache's key: a folder that has changed is read again.
-    """
-    from splitbrain.experiments.results.store.derived import remembered
-
-    return remembered([folder], "evidence", bytes | None, partial(_packed_recording, folder))
-
-
-def _packed_recording(folder: Path) -> bytes | None:
-    """Gathers the evidence from a run's whole recording, and compresses it; None if that can't be read."""
-    from splitbrain.experiments.results.harms.evidence.file import packed
-    from splitbrain.experiments.results.harms.evidence.gather import evidence_of
-    from splitbrain.experiments.results.store.recorded import recording_of
-
-    with suppress(StoreError):
-        run = read_run(folder)
-        metrics = run.summary.metrics if run.summary else {}
-        return packed(evidence_of(run.plan, recording_of(run), metrics))
-    return None

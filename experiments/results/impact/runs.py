@@ -21,7 +21,8 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
+from splitbrain.experiments.results.harms.runs import Run, calm_runs
 from splitbrain.experiments.results.impact.checks_and_doubles import with_checks, with_doubles
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact

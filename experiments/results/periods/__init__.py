@@ -19,6 +19,7 @@ One run:
   requests.py    says at which time each request counts
   usual.py       the usual waits, shares and rates
   run.py         the requests and outages of any of its periods
+  reader.py      makes that from a stored run
   document.py    its periods as JSON
 
 One cell:
@@ -31,5 +32,5 @@ One cell:
   cell.py        all of these, for a period or for a scenario
   measures.py    its plain numbers, for a block
 
-table.py has a row for each period, and a cell for each design.
+table.py has a row for each period, and a cell for each design (rows.py: its types).
 """

@@ -5,7 +5,8 @@ from typing import Any
 
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.intervals import Step
-from splitbrain.experiments.results.periods.run import RunPeriod, RunReader
+from splitbrain.experiments.results.periods.reader import RunReader
+from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 PERCENTS = {"p50_ms": 50, "p90_ms": 90, "p99_ms": 99, "max_ms": 100}

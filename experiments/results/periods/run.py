@@ -2,8 +2,7 @@
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Sequence
-from functools import cached_property, lru_cache, partial
-from pathlib import Path
+from functools import cached_property
 from typing import NamedTuple
 
 import numpy as np
@@ -17,16 +16,14 @@ from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.outages import GroupOutage
 from splitbrain.experiments.measure.users.spans import clipped, covers, length_ns, union
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
-from splitbrain.experiments.results.harms.runs import Run, calm_runs, stored_evidence
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Interval, Steps, intervals_of
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE, Arrivals, Requests, measured_requests
 from splitbrain.experiments.results.periods.usual import Usual, usual_of
-from splitbrain.experiments.results.store import StoreError, Summary
+from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact, Outage, SpanMs
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 LEAST_STATED_NS = 300_000_000  # the failures of a shorter time without answers are only counted
-HELD_CALM_RUNS = 32  # whose requests stay in memory, since all scenarios of a design and seed share one
 
 
 class CountedRun:
@@ -185,43 +182,6 @@ class CountedRun:
         for span, steps in self.intervals:
             spans.setdefault(steps, []).append(span)
         return spans
-
-
-def counted_run(run: Run, read_calm: Callable[[], Evidence | None] | None = None) -> CountedRun | None:
-    """None if the run has no history, or ended within its warm-up. Raises StoreError if its requests are lost."""
-    if run.summary.impact is None:
-        return None
-    evidence = _evidence_of(run.summary)
-    if evidence.facts.span.length_ns <= 0:
-        return None
-    counted = CountedRun(run.plan, evidence.facts, partial(_evidence_of, run.summary), read_calm, run.summary)
-    counted.evidence = evidence
-    return counted
-
-
-def _evidence_of(summary: Summary) -> Evidence:
-    evidence = stored_evidence(Path(summary.dir))
-    if evidence is None:
-        raise StoreError(f"the requests of run {summary.run} can't be read")
-    return evidence
-
-
-class RunReader:
-    """Reads some runs, each beside its calm run if that is among them."""
-
-    def __init__(self, runs: Sequence[Run]) -> None:
-        self._calm_by_run = {run.summary.run: calm for run, calm in zip(runs, calm_runs(runs), strict=True)}
-        self._calm_evidence = lru_cache(HELD_CALM_RUNS)(stored_evidence)
-        self.unreadable: set[str] = set()  # the ids of the runs whose requests turned out to be lost
-
-    def read(self, run: Run) -> CountedRun | None:
-        """None as for `counted_run`, and if the run's requests are lost."""
-        calm = self._calm_by_run.get(run.summary.run)
-        try:
-            return counted_run(run, partial(self._calm_evidence, Path(calm.summary.dir)) if calm else None)
-        except StoreError:
-            self.unreadable.add(run.summary.run)
-            return None
 
 
 class Piece(NamedTuple):

@@ -4,7 +4,7 @@ Runs may have different schedules, so their steps are matched first. Two periods
 A `Match` has, by the index of each run, its own version of one step. A *column* is the index of a design.
 """
 
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cache
 from itertools import combinations
 from math import inf
@@ -16,46 +16,11 @@ from splitbrain.experiments.results.harms.cells.matching import Match, matched_s
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell, cell_of
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, Step, Steps
-from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod, RunReader
+from splitbrain.experiments.results.periods.reader import RunReader
+from splitbrain.experiments.results.periods.rows import PeriodTable, Row
+from splitbrain.experiments.results.periods.run import CountedRun, RunPeriod
 
 MOST_ROWS = 12  # beyond these, periods are joined
-
-
-class Row(NamedTuple):
-    """One period, or several that were joined."""
-
-    steps: Steps  # of joined periods, those that all of them have
-    periods: tuple[Sequence[RunPeriod], ...]  # for each design, of its runs that have it; they hold no requests
-    has_other_steps: bool = False  # some of the joined periods have further ones
-
-    @property
-    def all_periods(self) -> list[RunPeriod]:
-        return [period for periods in self.periods for period in periods]
-
-    @property
-    def is_healed(self) -> bool:
-        return self.steps != BEFORE_FAULTS and not self.steps.in_force and not self.steps.begun
-
-    @property
-    def is_between_faults(self) -> bool:
-        """Whether it is a healed period before the last. That is left out if all users got what they usually get."""
-        return self.is_healed and not any(period.is_last for period in self.all_periods)
-
-
-class PeriodTable(NamedTuple):
-    designs: Mapping[str, Sequence[Run]]
-    rows: tuple[Row, ...]  # in order of time; a step that no run injected has a row without periods
-    matches: Mapping[str, Match]  # by the key of each step in `rows`, in order of time; they number all runs in turn
-    unreadable: Collection[str]  # the ids of the runs whose requests are lost
-
-    @property
-    def runs(self) -> list[Run]:
-        return [run for runs in self.designs.values() for run in runs]
-
-    def run_indexes(self, column: int) -> range:
-        """The numbers that `matches` give to the runs of one design."""
-        counts = list(map(len, self.designs.values()))
-        return range(sum(counts[:column]), sum(counts[: column + 1]))
 
 
 class _Occurrence(NamedTuple):

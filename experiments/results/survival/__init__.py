@@ -6,6 +6,7 @@ such as each region. A calm run has the same design and seed but no fault, and h
 table.py           the runs of each cell and place, and the table's record in JSON
 builder.py         makes the table from the summaries of a group's runs (names.py shortens designs and places)
 fault_variants.py  makes it for variants that differ only in their faults
+strips.py          each cell's requests over time for a terminal, and charts.py for a page (cell_series.py: their types)
 
 `experiments/views/scenarios` has its words and its layout.
 """

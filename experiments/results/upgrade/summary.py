@@ -15,7 +15,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.plan.fault_traits import gives_commands
-from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
 from splitbrain.experiments.results.impact.runs import with_checks_and_doubles
 from splitbrain.experiments.results.store import StoredRun, StoreError, Summary
 from splitbrain.experiments.results.store.derived import remembered

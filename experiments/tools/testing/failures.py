@@ -15,6 +15,7 @@ from splitbrain.experiments.define.plan.repeatable import known_to_repeat
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.pipeline.group_answer import group_cases
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken
@@ -26,7 +27,6 @@ from splitbrain.experiments.text.printable import printable
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.tools.search.counterexample.causal_story import STORY, causal_story
 from splitbrain.experiments.tools.search.counterexample.fault_words import fault_sentences
-from splitbrain.experiments.views.terminal.group_answer import group_cases
 from splitbrain.experiments.views.terminal.run_view import replay_of
 from splitbrain.results import Run, Runs
 

@@ -6,6 +6,8 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.pipeline.bundle import MOST_RUNS, by_interest
+from splitbrain.experiments.pipeline.run_pages import scene_of, users_of
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import StoredRun, StoreError
 from splitbrain.experiments.results.store.index import Entry
@@ -14,9 +16,7 @@ from splitbrain.experiments.results.store.verified import verify_record
 from splitbrain.experiments.tools.ui.layout import address
 from splitbrain.experiments.tools.ui.served import folder_of, name_of
 from splitbrain.experiments.views.report import overlay
-from splitbrain.experiments.views.report.bundle import MOST_RUNS, by_interest
 from splitbrain.experiments.views.report.comparison_page import Drawn
-from splitbrain.experiments.views.report.scene import scene_of
 
 
 class OpenedRuns:
@@ -58,7 +58,7 @@ class OpenedRuns:
 
 def _over_time(folder: Path, width_ns: int) -> tuple[overlay.Timeline, dict[str, Any]]:
     with opened(open_run(folder)) as source:
-        return overlay.timeline(source, width_ns), scene_of(source)
+        return overlay.timeline(source, users_of(source), width_ns), scene_of(source)
 
 
 _finished_over_time = lru_cache(maxsize=4 * MOST_RUNS)(_over_time)

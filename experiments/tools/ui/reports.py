@@ -10,6 +10,10 @@ from splitbrain.experiments.compare.designs.table import LEAST_SIDES
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.pipeline.bundle import with_runs
+from splitbrain.experiments.pipeline.run_pages import page_of_run, stored_scene
+from splitbrain.experiments.pipeline.scenario_pages import page_of_scenarios
+from splitbrain.experiments.pipeline.side_pages import page_of_sides, sides_of_group
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.tools.ui.layout import address, shell
@@ -17,15 +21,11 @@ from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.rows import rows_named
 from splitbrain.experiments.tools.ui.served import served_entry, served_run
 from splitbrain.experiments.tools.ui.sweep import sweep_sections
-from splitbrain.experiments.views.report.bundle import stored_scene, with_runs
-from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import PageOptions, sides_of_group, sides_page
+from splitbrain.experiments.views.report.comparison_page import PageOptions
 from splitbrain.experiments.views.report.elements import caveat
 from splitbrain.experiments.views.report.markup import Child, h
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.report.run_page import run_page
 from splitbrain.experiments.views.report.survival_cells import MOST_SCENES
-from splitbrain.experiments.views.report.survival_page import survival_page
 
 routes = Blueprint("reports", __name__)
 _scene = lru_cache(maxsize=MOST_SCENES)(stored_scene)  # only complete runs are read
@@ -37,7 +37,7 @@ def run() -> Response:
     name = request.args.get("id", "")
     entry, stored = served_entry(name), served_run(name)
     with opened(stored) as source:
-        page = run_page(source, run_commands(source))
+        page = page_of_run(source)
     can_step = stored.plan.fabric == SIMULATOR and why_not_repeatable(stored.plan) is None
     actions = (
         [h("a", tag, href=address("/", tag=tag), cls="chip") for tag in entry.tags],
@@ -67,9 +67,9 @@ def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[s
     if "save" in request.args:
         html = with_runs(sides, options._replace(lost=[*lost, *readable.left_out])).html()
         return Response(html, headers={"Content-Disposition": 'attachment; filename="comparison.html"'})
-    page = survival_page(sides, _scene, options, pages=readable.pages)
+    page = page_of_scenarios(sides, _scene, options, pages=readable.pages)
     if page is None:
-        page = sides_page(sides, readable.drawn(sides), options)
+        page = page_of_sides(sides, readable.drawn(sides), options)
         _add_chart_of_settings(page, sides, readable)
     query = {key: values for key, values in request.args.lists() if key != "token"}
     save = h("a", "Save", href=address(request.path, **query | {"save": ["html"]}), download=True, cls="button primary")

@@ -1,6 +1,6 @@
 """What the terminal, Markdown, the page and the JSON show of a comparison. `experiments/compare` has its data.
 
-sides.py         the tables of periods or scenarios with a column for each side (usual_numbers.py: the rows below them)
+sides.py         which tables of periods or scenarios are shown, and the rows below them (usual_numbers.py)
 texts.py         the texts around them
 screen.py        all that is shown of three or more designs:
 blocks.py          their blocks

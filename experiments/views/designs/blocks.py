@@ -1,23 +1,14 @@
 """The blocks of many designs: one for each period or scenario."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from itertools import groupby
-from typing import Any, NamedTuple, TypeVar
+from typing import NamedTuple
 
 from splitbrain.experiments.compare.designs.rows import DesignRow
-from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store.derived import remembered_of_summaries
-from splitbrain.experiments.results.survival.builder import table_of
-from splitbrain.experiments.results.survival.fault_variants import as_scenario
 from splitbrain.experiments.views.blocks.block import Block, Remark
 from splitbrain.experiments.views.blocks.builder import block_of, worst_place_block
 from splitbrain.experiments.views.overview.heads import first_leaders
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable
-
-T = TypeVar("T")
 
 MOST_BLOCKS = 12  # with more rows of scenarios than this, all the places of a failure share one block
 
@@ -33,36 +24,6 @@ class DesignHarms(NamedTuple):
     def has_many_places(self) -> bool:
         """Whether a block for each failure at each place would be too many to read."""
         return len(self.table.rows) > MOST_BLOCKS and any(row.where for row in self.table.rows)
-
-
-def remembered_blocks(table: DesignTable, name: str, kind: Any, count: Callable[[], T]) -> T:
-    """What `count` makes of a table's blocks, from the store's cache if that has it. `kind` is its type."""
-    rows = [(row.title, row.letter, row.label, row.point, [len(case.runs) for case in row.cases]) for row in table.rows]
-    runs = [run for row in table.rows for run in row.case_runs]
-    return remembered_of_summaries(runs, ("blocks", name, table.short_names, rows), kind, count)
-
-
-def harms_by_period(table: DesignTable) -> list[DesignHarms]:
-    """Usually one. Rows share one if they have the same point, and all or none have scenarios."""
-    corner, names = table.short_names
-    indexes_by_table: dict[tuple[str, bool], list[int]] = {}
-    for index, row in enumerate(table.rows):
-        indexes_by_table.setdefault((row.point, row.has_failures), []).append(index)
-    all_harms = []
-    for (_, has_failures), indexes in indexes_by_table.items():
-        rows = [table.rows[index] for index in indexes]
-        designs = {names[index]: table.rows[index].case_runs for index in indexes}
-        harms = _of_scenarios(designs) if has_failures else shown_periods(designs, with_measures=True)
-        all_harms.append(DesignHarms(rows, corner, harms))
-    return all_harms
-
-
-def _of_scenarios(designs: Mapping[str, Sequence[Run]]) -> HarmTable:
-    """A variant that differs only in its faults is treated as a scenario."""
-    with_scenarios = {}
-    for design, runs in designs.items():
-        with_scenarios[design] = [Run(plan if plan.scenario else as_scenario(plan), summary) for plan, summary in runs]
-    return harm_table(table_of(with_scenarios), with_measures=True)
 
 
 def shown_blocks(harms: DesignHarms) -> list[Block]:

@@ -1,41 +1,26 @@
-"""A comparison as `compare --json` prints it, and the verdict on a group as `run --json` does."""
+"""A comparison as plain values, for `compare --json`."""
 
-from collections.abc import Iterator
-from functools import partial
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from splitbrain.experiments.compare.answer.gate import Gate
-from splitbrain.experiments.compare.answer.verdict import outcome_records, result, verdict_sentences
+from splitbrain.experiments.compare.answer.verdict import outcome_records, result
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.views.designs.blocks import harms_by_period, remembered_blocks, shown_blocks
-from splitbrain.experiments.views.designs.order import shown_table
+from splitbrain.experiments.views.designs.blocks import DesignHarms, shown_blocks
 
 
-def document_of(comparison: Comparison, gate: Gate | None = None) -> dict[str, Any]:
-    """The comparison as plain values."""
+def comparison_record(comparison: Comparison, gate: Gate | None) -> dict[str, Any]:
+    """All keys but `table`."""
     document = comparison.to_json() | {"result": result(comparison), "outcomes": outcome_records(comparison)}
     if comparison.survival:
         document["scenarios"] = {"cells": list(_cell_records(comparison))}
-    return document | {"gate": gate.to_json() if gate else None, "table": table_document(comparison)}
+    return document | {"gate": gate.to_json() if gate else None}
 
 
-def verdict_record(comparison: Comparison) -> dict[str, Any]:
-    """The verdict as plain values: its `sentences`, and the `outcomes` and the `table` of `compare --json`."""
-    table = table_document(comparison)
-    return {"sentences": verdict_sentences(comparison), "outcomes": outcome_records(comparison), "table": table}
-
-
-def table_document(comparison: Comparison) -> dict[str, Any]:
-    """The key `table` of the JSON: the table of whole runs, and its `blocks`. Their rows are never merged."""
-    table = shown_table(comparison, with_outcomes=True)
-    blocks = remembered_blocks(table, "json", list[dict[str, Any]], partial(_block_records, table))
-    return table.to_json() | {"blocks": blocks}
-
-
-def _block_records(table: DesignTable) -> list[dict[str, Any]]:
+def block_records(all_harms: Sequence[DesignHarms]) -> list[dict[str, Any]]:
+    """The `blocks` of the key `table`."""
     blocks = []
-    for harms in harms_by_period(table):
+    for harms in all_harms:
         for block in shown_blocks(harms):
             document = block.to_json()
             for row, in_block in zip(harms.rows, document["rows"], strict=True):

@@ -7,11 +7,10 @@ for a design that answers clearly fewer requests (`fewer_answers.py`), and only 
 from collections.abc import Collection, Sequence
 from functools import cached_property
 
-from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.columns import columns_of
 from splitbrain.experiments.compare.designs.fewer_answers import tiers_by_answers
 from splitbrain.experiments.compare.designs.loss_columns import loss_columns
-from splitbrain.experiments.compare.designs.table import DesignTable, design_table
+from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.designs.values import REFUSED, DesignColumn
 from splitbrain.experiments.compare.metrics.anomalies import anomaly_of_metric
 from splitbrain.experiments.results.overview.readings import ANSWERED, LOST, THROUGHPUT
@@ -67,12 +66,6 @@ class Orders:
     @cached_property
     def _tiers(self) -> list[int]:
         return tiers_by_answers(self.table.rows)
-
-
-def shown_table(comparison: Comparison, *, with_outcomes: bool = False) -> DesignTable:
-    """The `design_table` of a comparison, in the order that the user chose. Raises as `sorted_table`."""
-    table = design_table(comparison, with_outcomes=with_outcomes)
-    return sorted_table(table, comparison.sort) if comparison.sort else table
 
 
 def sorted_table(table: DesignTable, options: Sequence[str]) -> DesignTable:

@@ -11,12 +11,7 @@ from splitbrain.experiments.views.blocks.block import Block
 from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.blocks.markdown import block_markdown
 from splitbrain.experiments.views.designs.absent_harms import absent_harms_line
-from splitbrain.experiments.views.designs.blocks import (
-    DesignHarms,
-    harms_by_period,
-    remembered_blocks,
-    shown_blocks,
-)
+from splitbrain.experiments.views.designs.blocks import DesignHarms, shown_blocks
 from splitbrain.experiments.views.designs.whole_runs import whole_runs, with_results_first
 from splitbrain.experiments.views.tables.layout import wrapped
 from splitbrain.experiments.views.tables.markdown import paragraphs
@@ -68,17 +63,22 @@ class DesignScreen(NamedTuple):
         yield from paragraphs(self.all_notes)
 
 
-class _Counted(NamedTuple):
-    """What a screen takes from the requests of its runs."""
+class Blocks(NamedTuple):
+    """What a screen says of the periods or scenarios of its runs."""
 
     blocks: list[Block]
     notes: list[str]
 
 
-def design_screen(table: DesignTable) -> DesignScreen:
+def blocks_of(all_harms: Sequence[DesignHarms]) -> Blocks:
+    """The blocks of some tables of periods or scenarios, with their notes."""
+    blocks = [block for harms in all_harms for block in shown_blocks(harms)]
+    return Blocks(blocks, _notes_on_blocks(all_harms))
+
+
+def screen_with(table: DesignTable, of_periods: Blocks) -> DesignScreen:
     """The screen of a table. It has no blocks without faults, or if the user chose the metrics."""
-    table = table.with_tags()
-    blocks, notes = _counted(table)
+    blocks, notes = of_periods
     drawn = drawn_table(table)
     if table.is_requested:
         blocks, notes = [], [note for note in notes if note != WORST_PLACES]
@@ -90,20 +90,11 @@ def design_screen(table: DesignTable) -> DesignScreen:
 
 
 def drawn_table(table: DesignTable) -> Block:
-    """The columns of the `table` of its `design_screen`. They take no request of a run, unlike the blocks."""
+    """The columns of the `table` of its screen. They take no request of a run, unlike the blocks."""
     table = table.with_tags()
     if not has_blocks(table.rows):
         return whole_runs(table)
     return whole_runs(table, ALL_SCENARIOS if has_scenarios(table.rows) else WHOLE_RUNS)
-
-
-def _counted(table: DesignTable) -> _Counted:
-    def count() -> _Counted:
-        all_harms = harms_by_period(table)
-        blocks = [block for harms in all_harms for block in shown_blocks(harms)]
-        return _Counted(blocks, _notes_on_blocks(all_harms))
-
-    return remembered_blocks(table, "screen", _Counted, count)
 
 
 def _notes_on_blocks(all_harms: Sequence[DesignHarms]) -> list[str]:

@@ -6,7 +6,7 @@ also in the table.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.experiments.compare.answer.clauses import NO_VALUE
 from splitbrain.experiments.compare.answer.finding import Finding
@@ -20,9 +20,10 @@ from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import has_numbers_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.views.designs.usual_numbers import NumberRow, Texts, plans_of, usual_numbers
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.scenarios.table import harm_table
-from splitbrain.experiments.views.tables.table import HarmTable, plain_rows
+from splitbrain.experiments.views.tables.table import HarmRow, HarmTable, plain_rows
+
+if TYPE_CHECKING:  # two sides need no blocks
+    from splitbrain.experiments.views.designs.screen import DesignScreen
 
 
 class ShownTable(NamedTuple):
@@ -30,41 +31,42 @@ class ShownTable(NamedTuple):
     table: HarmTable
 
 
-def shown_tables(
-    comparison: Comparison,
-    *,
-    full: bool = False,
-    gate: Gate | None = None,
-    with_named: bool = True,
-    with_cells: bool = True,
-) -> list[ShownTable]:
-    """The tables with their titles. Of several, only those with a difference are shown, unless `full`.
+class ShownComparison(NamedTuple):
+    """A comparison with its tables, for a terminal or for Markdown."""
+
+    comparison: Comparison
+    gate: Gate | None
+    tables: Sequence[ShownTable]
+    designs: DesignScreen | None  # of three or more sides
+
+
+def chosen_tables(comparison: Comparison, *, full: bool) -> list[SidesTable]:
+    """The tables that a view shows. Of several, those are the ones with a difference, unless `full`."""
+    if has_design_table(comparison) and not full:
+        return []
+    differing_points = {part.point for part, letter in comparison.tables if part.spared or findings_of(part, letter)}
+    tables = []
+    for table in (*comparison.harms, *_empty_tables(comparison)):
+        is_one_of_several = bool(table.title)
+        is_hidden = is_one_of_several and not full and differing_points.isdisjoint(table.points)
+        if table.points and not is_hidden:
+            tables.append(table)
+    return tables
+
+
+def rows_below_cells(
+    comparison: Comparison, table: SidesTable, *, gate: Gate | None, with_named: bool
+) -> tuple[HarmRow, ...]:
+    """The usual numbers and the reasons in one table of two sides.
 
     Args:
         gate: its reason gets a row, like each finding in the sentence, unless a row shows it already.
         with_named: add rows for the metrics and expectations of the files.
-        with_cells: false leaves only the rows of numbers, for a view that has its own cells.
     """
-    if has_design_table(comparison) and not full:
-        return []
     part_by_point = {part.point: part for part in comparison.parts}
-    differing_points = {part.point for part, letter in comparison.tables if part.spared or findings_of(part, letter)}
-    tables = []
-    for title, letters, points, columns, survival in (*comparison.harms, *_empty_tables(comparison)):
-        is_one_of_several = bool(title)
-        is_hidden = is_one_of_several and not full and differing_points.isdisjoint(points)
-        if is_hidden or not points:
-            continue
-        table = HarmTable(designs=tuple(map(comparison.title, letters)), rows=())
-        if columns and with_cells:
-            table = harm_table(survival) if survival else shown_periods(columns)
-        if len(comparison.sides) == 2:
-            parts = [part_by_point[point] for point in points]
-            numbers = _numbers(comparison, parts, has_cells=bool(columns), gate=gate, with_named=with_named)
-            table = table._replace(more=plain_rows(_in_columns(numbers, letters)))
-        if table.all_rows:
-            tables.append(ShownTable(title, table))
-    return tables
+    parts = [part_by_point[point] for point in table.points]
+    numbers = _numbers(comparison, parts, has_cells=bool(table.columns), gate=gate, with_named=with_named)
+    return plain_rows(_in_columns(numbers, table.letters))
 
 
 def number_rows(comparison: Comparison) -> dict[str, tuple[str, ...]]:

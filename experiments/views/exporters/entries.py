@@ -20,7 +20,7 @@ from splitbrain.experiments.define.plan.actors import event_types, topology_of
 from splitbrain.experiments.measure.recording import Recording, parquet, record
 from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 from splitbrain.experiments.measure.recording.stored_values import OPERATION_SQL, operation_of
-from splitbrain.experiments.results.store import StoredRun, StoreError, load_recording, tables
+from splitbrain.experiments.results.store import StoredRun, StoreError, tables
 from splitbrain.experiments.results.store.event_rows import tag_of
 from splitbrain.experiments.results.store.recorded import in_current_format
 from splitbrain.experiments.results.store.verified import required_table
@@ -94,18 +94,6 @@ def outline(stored: StoredRun) -> Recording:
     plan = stored.plan
     recording = record(topology_of(plan), plan.duration_ns, plan.warm_up_ns, entries(stored, kinds))
     return in_current_format(recording, stored)
-
-
-def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
-    """A run's recording, and its hosts' message counts over time.
-
-    An interrupted run has only its journals, so only its total number of messages is known.
-    """
-    recording, traffic = load_recording(stored.path), []
-    if tables.written(stored.path):
-        reports = entries(stored, [Traffic])
-        traffic = [(entry.time_ns, entry.item) for entry in reports if isinstance(entry.item, Traffic)]
-    return recording, traffic
 
 
 def _end(to_ns: int | None) -> int:

@@ -1,7 +1,6 @@
 """A finished run's requests by class, as series. They are the counts that the strips draw."""
 
 import math
-from pathlib import Path
 
 import numpy as np
 
@@ -9,27 +8,17 @@ from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column
 from splitbrain.experiments.results.harms.evidence.classes import Classes
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
-from splitbrain.experiments.results.harms.runs import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
-from splitbrain.experiments.results.impact.run_impact import impact_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
-from splitbrain.experiments.results.opening import open_run
-from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.views.exporters.openmetrics import Change, Series
 
 
-def with_classes(series: Series, run: str, folder: Path, summary: Summary | None) -> Series:
-    """A run's series, and a counter for each group of users and class; unchanged if its folder can't be read.
+def with_class_counters(series: Series, run: str, *, evidence: Evidence, impact: Impact) -> Series:
+    """A run's series, and a counter for each group of users and class. `impact` says which answers were slow.
 
     A sample counts the requests that were due before it.
-
-    Args:
-        summary: its harms decide which answers were slow. Without one, they are measured against the run's start.
     """
-    if (evidence := stored_evidence(folder)) is None:
-        return series
-    impact = summary.impact if summary and summary.impact else impact_of(open_run(folder).plan, evidence)
     steps = len(series.times_ns)  # one more than lie between the samples, since the last may be a little longer
     due = _due(evidence, impact, steps, step_ns=series.step_ns)
     changes = dict(series.changes)

@@ -7,8 +7,7 @@
       no answers in eu for 1.8 s more,       stale reads as usual
        6.7 s in all (37 waited)
 
-table.py       the table that every view shows. Start here
-rows.py        a row for each period
+rows.py        a row for each period. Start here
 headings.py    the time of a period, and the faults in force
 cells.py       all that a cell says of its users, also under a scenario
 phrases.py     what they got

@@ -11,8 +11,8 @@ from splitbrain.experiments.results.harms.cells.matching import Match
 from splitbrain.experiments.results.harms.cells.step_titles import row_title
 from splitbrain.experiments.results.harms.cells.words import some, spaced
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS, TOGETHER_NS, Step, later_loads
+from splitbrain.experiments.results.periods.rows import PeriodTable, Row
 from splitbrain.experiments.results.periods.run import RunPeriod
-from splitbrain.experiments.results.periods.table import PeriodTable, Row
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.tables.table import CALM
 

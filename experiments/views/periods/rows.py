@@ -1,6 +1,6 @@
 """Puts each period of some designs into words, under its heading."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from math import isfinite
 
 from splitbrain.experiments.results.harms.cells.statement import Statement
@@ -9,7 +9,7 @@ from splitbrain.experiments.results.harms.cells.words import in_runs
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import Cell
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
-from splitbrain.experiments.results.periods.table import PeriodTable, Row, cells_of, period_table
+from splitbrain.experiments.results.periods.rows import PeriodTable, Row
 from splitbrain.experiments.views.periods import details
 from splitbrain.experiments.views.periods.cells import harm_cell, on_lost_requests, on_users
 from splitbrain.experiments.views.periods.headings import are_simultaneous, seconds_text, time_of, title_of
@@ -21,15 +21,23 @@ UNREAD = Statement("unknown", "fine")  # the row `whole run` says why
 WHOLE_RUN = "whole run"
 
 
-def period_rows(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run], *, with_measures: bool) -> list[HarmRow]:
-    """The rows of `shown_periods`. One in which no cell says anything is left out."""
-    table = period_table(designs, calm)
+def worded_cells(table: PeriodTable, column: int, cells: Sequence[Cell], *, with_measures: bool) -> list[HarmCell]:
+    """The words for the cells of one design, which has one in each row of the table."""
+    worded = []
+    for row, cell in zip(table.rows, cells, strict=True):
+        worded.append(harm_cell(list(_statements(table, row, column, cell)), cell, with_measures=with_measures))
+    return worded
+
+
+def period_rows(table: PeriodTable, columns: Sequence[Sequence[HarmCell]]) -> list[HarmRow]:
+    """The rows, from the `worded_cells` of each design. One in which no cell says anything is left out."""
     rows = []
-    for row, cells in zip(table.rows, cells_by_row(table, with_measures=with_measures), strict=True):
+    for index, row in enumerate(table.rows):
+        cells = [column[index] for column in columns]
         if any(cell.statements for cell in cells) and not _is_uneventful(row, cells):
             rows.append(_with_heading(table, row, cells))
     # A run's problem holds for all its periods, so it is stated once.
-    problem_cells = [HarmCell(tuple(problems_of(table, runs))) for runs in designs.values()]
+    problem_cells = [HarmCell(tuple(problems_of(table, runs))) for runs in table.designs.values()]
     if any(cell.statements for cell in problem_cells):
         rows.append(HarmRow((WHOLE_RUN,), tuple(problem_cells)))
     return rows
@@ -37,15 +45,6 @@ def period_rows(designs: Mapping[str, Sequence[Run]], calm: Sequence[Run], *, wi
 
 def problems_of(table: PeriodTable, runs: Sequence[Run]) -> list[Statement]:
     return [*problems(runs), *on_lost_requests(runs, table.unreadable)]
-
-
-def cells_by_row(table: PeriodTable, *, with_measures: bool) -> list[list[HarmCell]]:
-    """For each row of a table, the cell of each design."""
-    by_row: list[list[HarmCell]] = [[] for _ in table.rows]
-    for column in range(len(table.designs)):
-        for cells, row, cell in zip(by_row, table.rows, cells_of(table.rows, column), strict=True):
-            cells.append(harm_cell(list(_statements(table, row, column, cell)), cell, with_measures=with_measures))
-    return by_row
 
 
 def _is_uneventful(row: Row, cells: Sequence[HarmCell]) -> bool:

@@ -5,12 +5,10 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.answer import verdict as answer
-from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.of_group import designs_of
-from splitbrain.experiments.compare.designs.table import has_design_table
+from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.sides.apart import with_distinct_names
-from splitbrain.experiments.compare.sides.pairing import MOST_SIDES, NewestRuns, Runs, by_point
+from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
@@ -24,9 +22,8 @@ from splitbrain.experiments.results.overview.results import Overview
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.designs.order import shown_table
-from splitbrain.experiments.views.designs.screen import design_screen
-from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.designs.screen import DesignScreen
+from splitbrain.experiments.views.designs.sides import ShownTable
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
 from splitbrain.experiments.views.report.checks_table import checks_table
@@ -37,7 +34,7 @@ from splitbrain.experiments.views.report.group_outcome import GroupOutcome, grou
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.page import Page, Section, details_section, optional_section
 from splitbrain.experiments.views.report.scene import scene
-from splitbrain.experiments.views.report.users_view import users_alone, users_compared
+from splitbrain.experiments.views.report.users_view import users_compared
 from splitbrain.experiments.views.report.words import as_sentence
 
 MOST_SCENES = 12  # sides with strips
@@ -62,34 +59,42 @@ class PageOptions(NamedTuple):
     is_baseline_chosen: bool = False  # the user named the baseline, so that a table of designs has outcomes
 
 
-def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]:
-    """A side for each design. If no run is lost, a resumed sweep has repeated each unfinished one."""
-    current = runs if lost else [run for run in runs if run.state == "complete"] or runs
-    current = with_distinct_names(current)
-    designs = designs_of(current)
-    return designs if len(designs) > 1 else by_point(current)
+class ComparedSides(NamedTuple):
+    """The sides of a page, and how they compare."""
+
+    columns: Sequence[Runs]  # see `columns_of`
+    comparison: Comparison | None  # None unless two sides are compared
+    left_out: Sequence[str]  # sentences on the sides that it lacks
+    designs: tuple[DesignTable, DesignScreen] | None  # of three or more sides
 
 
-def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Page:
+class SideTables(NamedTuple):
+    """What was counted from the requests of the sides."""
+
+    periods: Sequence[ShownTable]
+    numbers: Sequence[ShownTable]  # without cells; none if `periods` have those rows
+    by_users: Comparison | None  # only its `users` are shown
+    curves: list[dict[str, Any]]  # the distribution of each side's waits
+
+
+def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, options: PageOptions) -> Page:
     """The whole page: the answer, then the charts over time, the checks and the details."""
-    comparison, left_out = compared(sides, options, with_shift=len(sides) <= changes.MOST_DETAILED)
-    columns = columns_of(sides, comparison)
+    columns, comparison, left_out, designs = compared
     runs = [run for column in columns for run in column.runs]
     outcome = group_outcome(runs, options.lost)
     strips, strip_data = _strips(columns, drawn.scenes)
-    curves = side_sections.latency_curves_of(columns)
     results = first_screen.overview_of(columns, is_group_ok=outcome.is_met)
-    figures = first_screen.figures(results, users_compared(comparison) if comparison else users_alone(*columns[0]))
+    figures = first_screen.figures(results, users_compared(tables.by_users) if tables.by_users else None)
     changed = changes.details(comparison) if comparison else []
-    has_many = comparison is not None and has_design_table(comparison)
-    periods = optional_section(
-        "harms", "Periods", *_cells(columns, comparison), first_screen.asked_for(results), cls="answer"
-    )
+    has_many = designs is not None
+    cells = [harms_view.drawn(table, title=title) for title, table in tables.periods]
+    numbers = harms_view.numbers(tables.numbers)
+    periods = optional_section("harms", "Periods", *cells, *numbers, first_screen.asked_for(results), cls="answer")
     sections = [
         *(periods + strips if has_many else strips + periods),
         *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
         *optional_section("checks", "Checks", checks_table(columns, drawn.pages), outcome.tables()),
-        *side_sections.charts(columns, curves),
+        *side_sections.charts(columns, tables.curves),
         details_section(figures, changed, side_sections.details(columns, options.commands, drawn.pages)),
     ]
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
@@ -100,41 +105,13 @@ def sides_page(sides: Sequence[Runs], drawn: Drawn, options: PageOptions) -> Pag
     head = h(
         "header",
         first_screen.heading(title, [against, results.facts, None if has_checks else "no checks", state], runs),
-        answer_of(results, comparison, outcome, drawn.pages, failures=failures if has_many else None),
+        answer_of(results, compared, outcome, drawn.pages, failures=failures if has_many else None),
         None if has_many else failures,
         map(caveat, (*caveats_of(columns, comparison), *left_out, *drawn.notes)),
         cls="head answer",
     )
-    data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
+    data = {"curves": tables.curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
     return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
-
-
-def compared(sides: Sequence[Runs], options: PageOptions, *, with_shift: bool) -> tuple[Comparison | None, list[str]]:
-    """The comparison of the sides that have a complete run, if two have, and sentences on the others."""
-    if len(sides) == 1:
-        runs = sides[0].runs
-        if isinstance(runs, NewestRuns) and runs.filtered_out:
-            return None, [f"Left out: {reason}." for reason in runs.left_out]
-        return None, []
-    whole = list(filter(_has_complete_run, sides))
-    notes = []
-    if len(whole) < len(sides):
-        for side, title in zip(sides, name_sides(sides).titles, strict=True):
-            if not _has_complete_run(side):
-                notes.append(f"{title} has no complete run, so it is not compared.")
-    if len(whole) > MOST_SIDES:
-        notes.append(f"The comparison covers the first {MOST_SIDES} of {len(whole)} sides.")
-    if len(whole) < 2:
-        return None, notes
-    comparison = compare_sides(
-        whole[:MOST_SIDES], metrics=options.metrics, with_shift=with_shift, with_identical=with_shift
-    )
-    comparison = comparison.with_lost(options.lost).with_baseline(is_chosen=options.is_baseline_chosen)
-    return comparison.with_sort(options.sort), notes
-
-
-def _has_complete_run(side: Runs) -> bool:
-    return any(run.state == "complete" for run in side.runs)
 
 
 def columns_of(sides: Sequence[Runs], comparison: Comparison | None) -> list[Runs]:
@@ -158,7 +135,7 @@ def _point_title(side: str, point: str) -> str:
 
 def answer_of(
     results: Overview,
-    comparison: Comparison | None,
+    compared: ComparedSides,
     outcome: GroupOutcome,
     pages: Mapping[str, str],
     *,
@@ -170,18 +147,16 @@ def answer_of(
         failures: what stands between that table and the blocks.
     """
     problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
+    comparison = compared.comparison
     if comparison is None:
         return _banner(results, outcome, problems)
-    is_of_group = _is_of_group(comparison)
-    if has_design_table(comparison):
-        table = shown_table(comparison).with_tags()
+    is_of_group = is_of_one_group(comparison)
+    if compared.designs:
+        table, screen = compared.designs
         banner = _banner(results, outcome, problems) if is_of_group else problems
-        screen = design_screen(table)
         above_blocks = banner, design_view(table, screen), changes.warnings(comparison), failures
         blocks = blocks_view(screen.blocks, is_by_period=not any(row.has_failures for row in table.rows))
         return above_blocks, blocks, design_charts(table, pages)
-    if comparison.sort:
-        shown_table(comparison)  # two sides have no table, but an unknown key is refused all the same
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
     if is_of_group:
@@ -202,7 +177,7 @@ def _settings_beside_titles(comparison: Comparison, *, is_of_group: bool) -> Chi
     return note(f"{' and '.join(titles)} differ in {some(texts)}.") if texts else None
 
 
-def _is_of_group(comparison: Comparison) -> bool:
+def is_of_one_group(comparison: Comparison) -> bool:
     """Whether the sides are designs of one group, which get the answer of `run`."""
     runs = [run for of_side in comparison.runs.values() for run in of_side]
     return len({run.origin.group for run in runs}) == 1 and has_designs(run.plan for run in runs)
@@ -214,15 +189,6 @@ def _banner(results: Overview, outcome: GroupOutcome, problems: Sequence[Child])
     if outcome.is_complete:
         return verdicts.banner("bad", "Not ok", f"{results.verdict}.", problems)
     return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems)
-
-
-def _cells(columns: Sequence[Runs], comparison: Comparison | None) -> Sequence[Markup | None]:
-    """The tables of periods. Those of two sides have all that is quoted."""
-    if comparison and comparison.harms and (not _is_of_group(comparison) or len(comparison.sides) == 2):
-        tables = shown_tables(comparison, full=True, with_named=False)
-        return [harms_view.drawn(table, title=title) for title, table in tables]
-    tables = shown_tables(comparison, full=True, with_named=False, with_cells=False) if comparison else []
-    return [first_screen.periods_table(columns), *harms_view.numbers(tables)]
 
 
 def state_of(results: Overview, outcome: GroupOutcome, cases: Iterable[Sequence[Run]]) -> Markup:

@@ -12,8 +12,6 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.metric_lines import metric_rows
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.elements import folded
 from splitbrain.experiments.views.report.group_outcome import group_outcome
 from splitbrain.experiments.views.report.markup import Child, Markup, h
@@ -46,12 +44,6 @@ def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Ch
 def judged_runs(columns: Sequence[Runs]) -> dict[str, list[Run]]:
     """The finished runs of each of these that has any."""
     return {name: runs for name, runs in _judged(columns).items() if runs}
-
-
-def periods_table(columns: Sequence[Runs]) -> Markup | None:
-    """None without a row."""
-    periods = shown_periods(judged_runs(columns))
-    return harms_view.drawn(periods) if periods.all_rows else None
 
 
 def asked_for(results: Overview) -> Markup | None:

@@ -8,13 +8,12 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import GRAVE
 from splitbrain.experiments.views.designs.sides import ShownTable
 from splitbrain.experiments.views.overview.heads import first_leaders
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.report import words
 from splitbrain.experiments.views.report.cell_charts import CellCharts
 from splitbrain.experiments.views.report.elements import note, scrollable
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.tables.lines import Footnotes
-from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmTable
 
 MOST_COLUMNS = 6  # with more designs, each gets a row if that makes fewer columns
 
@@ -28,14 +27,14 @@ def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda
     """
     notes, charts, rows = Footnotes(), CellCharts(table), table.all_rows
 
-    def drawn(row: HarmRow, cell: HarmCell) -> Markup:
-        content, anchor = (charts.chart(row, cell), _phrases(cell, notes)), anchor_of(cell)
+    def drawn(cell: HarmCell) -> Markup:
+        content, anchor = (charts.chart(cell), _phrases(cell, notes)), anchor_of(cell)
         inner = h("button", content, type="button", value=anchor) if anchor else h("div", content)
         return h("td", inner, cls=_colour_of(cell))
 
     heads: list[Child] = list(map(_head_of, table.designs, table.runs, first_leaders(table.runs))) or [*table.designs]
     titles: list[Child] = [row.title for row in rows]
-    cells = [[drawn(row, cell) for cell in row.cells] for row in rows]
+    cells = [[drawn(cell) for cell in row.cells] for row in rows]
     has_row_of_design = len(heads) > max(MOST_COLUMNS, len(rows))
     if has_row_of_design:
         heads, titles, cells = titles, heads, [list(column) for column in zip(*cells, strict=True)]
@@ -56,10 +55,10 @@ def numbers(tables: Sequence[ShownTable]) -> list[Markup]:
     return elements
 
 
-def harm_list(run: Run, calm: Sequence[Run]) -> Markup | None:
-    """A row for each period, and one for the checks and losses; None without any. `calm` may have its calm run."""
+def harm_list(periods: HarmTable) -> Markup | None:
+    """A row for each period of one run, and one for the checks and losses; None without any."""
     rows: list[list[Child]] = []
-    for row in shown_periods({"": [run]}, calm=calm).all_rows:
+    for row in periods.all_rows:
         rows.append([row.title, list(map(_phrase, row.cells[0].statements))])
     return h("div", words.table(["when", "what users got"], rows), cls="harm-list") if rows else None
 

@@ -17,7 +17,6 @@ from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.views.report import breaks, charts, meter_lines, series
 from splitbrain.experiments.views.report.elements import titled
-from splitbrain.experiments.views.report.harm_strips import users_of
 from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.tally import has_failed_check
 from splitbrain.experiments.views.report.waits import waits_of
@@ -40,12 +39,12 @@ def bin_width_ns(runs: Sequence[StoredRun]) -> int:
     return series.bins_for(max(run.plan.duration_ns for run in runs), BINS).width_ns
 
 
-def timeline(source: Source, width_ns: int) -> Timeline:
+def timeline(source: Source, table: Table, width_ns: int) -> Timeline:
     """One run's lines, faults and failed checks. Times are in ns, latencies in ms, and the other lines per second.
 
     The lines end with the last whole bin in which clients began operations.
     """
-    run, table = source.recording, users_of(source)
+    run = source.recording
     bins = series.Bins(width_ns, run.end_ns // width_ns + 1)
     end_ns = source.plan.duration_ns if source.stored.state == "complete" else min(run.end_ns, source.plan.duration_ns)
     edges_ns = range(0, end_ns + 1, width_ns)

@@ -2,12 +2,14 @@
 
 from typing import Any, NamedTuple
 
+from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.define.plan.short_title import short_title
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.recording.command_outcomes import command_ends_ns
+from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.anomalies import contradictions
 from splitbrain.experiments.results.anomalies.contradictions import Contradiction
 from splitbrain.experiments.results.overview.caveats import of_latencies
@@ -16,12 +18,14 @@ from splitbrain.experiments.results.overview.readings import summary_text
 from splitbrain.experiments.results.overview.results import Overview
 from splitbrain.experiments.results.store import StoredRun, Summary
 from splitbrain.experiments.results.store.source import Source
+from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.results.store.what_ran import what_ran
 from splitbrain.experiments.views.report import (
     bands,
     breaks,
     distribution,
     first_screen,
+    harms_view,
     intervals,
     lanes,
     load,
@@ -37,12 +41,13 @@ from splitbrain.experiments.views.report import (
 from splitbrain.experiments.views.report import charts as figures
 from splitbrain.experiments.views.report.elements import caveat, folded, note, titled
 from splitbrain.experiments.views.report.group_outcome import GroupOutcome, group_outcome
-from splitbrain.experiments.views.report.harm_strips import strips_in, users_of
+from splitbrain.experiments.views.report.harm_strips import Strips
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Page, Section, collapsed, details_section, optional_section
-from splitbrain.experiments.views.report.scene import scene, scene_of
-from splitbrain.experiments.views.report.users_view import users_alone
+from splitbrain.experiments.views.report.scene import scene
+from splitbrain.experiments.views.report.users_view import users_compared
 from splitbrain.experiments.views.report.words import table, when
+from splitbrain.experiments.views.tables.table import HarmTable
 
 BY_REGION = {
     "operations": "operations",
@@ -66,6 +71,18 @@ class Commands(NamedTuple):
     recording: str | None  # repeats the run with its messages recorded
 
 
+class ShownRun(NamedTuple):
+    """An opened run, with all that its page shows of its users."""
+
+    source: Source
+    users: Table
+    strips: Strips
+    scene: dict[str, Any]  # its data for `scene`
+    periods: HarmTable
+    by_users: Comparison | None  # it has only this run; None unless that is complete
+    steps: tuple[StepRecord, ...]  # what became of each, unless the periods say so
+
+
 class PageData(NamedTuple):
     """The data of a run's page."""
 
@@ -76,17 +93,18 @@ class PageData(NamedTuple):
     wrong_left_out: int
 
 
-def run_page(source: Source, commands: Commands, *, most_messages: int | None = None) -> Page:
+def run_page(run: ShownRun, commands: Commands, *, most_messages: int | None = None) -> Page:
     """The whole page of one run.
 
     Args:
         most_messages: a smaller maximum than usual, for a page that shares its file with others.
     """
-    stored, gathered = source.stored, _gather(source, most_messages)
-    strips, strip_data = scene({stored.plan.variant or stored.plan.experiment: [scene_of(source)]})
+    source, stored = run.source, run.source.stored
+    gathered = _gather(source, run.users, run.strips, most_messages=most_messages)
+    strips, strip_data = scene({stored.plan.variant or stored.plan.experiment: [run.scene]})
     together = group_outcome([stored], ())
-    results = first_screen.overview_of([_column(stored)])
-    periods = first_screen.periods_table([_column(stored)])
+    results = first_screen.overview_of([column_of(stored)])
+    periods = harms_view.drawn(run.periods) if run.periods.all_rows else None
     sections = [
         Section("strips", "What happened", strips),
         *optional_section("harms", "Periods", periods, first_screen.asked_for(results), cls="answer"),
@@ -97,28 +115,29 @@ def run_page(source: Source, commands: Commands, *, most_messages: int | None = 
         Section("messages", "Messages", figures.space_time(commands.recording, gathered.recorded)),
         *_services(source),
         *server_logs.sections(stored),
-        _details(source, gathered, results),
+        _details(run, gathered, results),
     ]
     data = {"run": gathered.drawn, **strip_data} | ({"messages": gathered.recorded} if gathered.recorded else {})
     title = f"{short_title(stored.plan.experiment, stored.plan.variant, stored.plan.matrix)}, run {stored.origin.run}"
     return Page(title=title, head=_head(stored, results, together), sections=sections, data=data)
 
 
-def over_time(source: Source) -> tuple[Section, dict[str, Any]]:
+def over_time(source: Source, users: Table, strips: Strips) -> tuple[Section, dict[str, Any]]:
     """The part of the page that shows the run over time, and the data that its page must hold."""
-    drawn = _gather(source).drawn
+    drawn = _gather(source, users, strips).drawn
     return Section("time", "Over time", figures.over_time(drawn)), {"run": drawn}
 
 
-def _column(stored: StoredRun) -> Runs:
+def column_of(stored: StoredRun) -> Runs:
+    """A run as the only side of its page."""
     return Runs(stored.plan.variant or stored.plan.experiment, [stored])
 
 
-def _details(source: Source, gathered: PageData, results: Overview) -> Section:
-    stored = source.stored
+def _details(run: ShownRun, gathered: PageData, results: Overview) -> Section:
+    stored = run.source.stored
     return details_section(
-        first_screen.figures(results, users_alone(*_column(stored), users_of(source))),
-        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored)),
+        first_screen.figures(results, users_compared(run.by_users) if run.by_users else None),
+        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored, run.steps)),
         collapsed("regions", "Regions", regions.section(stored.plan)),
         collapsed("plan", "Plan", _what_ran(stored), setup_view.plan_section(stored)),
         collapsed("machine", "Machine", setup_view.machine_section(stored)),
@@ -133,12 +152,11 @@ def _services(source: Source) -> list[Section]:
     return [Section("services", "Services", services.section(plan, summary.metrics))]
 
 
-def _gather(source: Source, most_messages: int | None = None) -> PageData:
+def _gather(source: Source, users: Table, strips: Strips, *, most_messages: int | None = None) -> PageData:
     """Read the page's data from the recording."""
     run = source.recording
     injections = bands.fault_impacts(source)
     violations, left_out = contradictions.contradictions(source)
-    users = users_of(source)
     sent = messages.sent(source)
     stops = messages.stops(violations, injections, sent, run.end_ns)
     drawn = {
@@ -146,9 +164,9 @@ def _gather(source: Source, most_messages: int | None = None) -> PageData:
         "warmUp": run.warm_up_ns,
         "faults": bands.bands(injections, run.topology, run.end_ns, command_ends_ns=command_ends_ns(run)),
         **breaks.drawn(source),
-        "levels": series.zoom_levels(users, strips_in(source), run.end_ns),
+        "levels": series.zoom_levels(users, strips, run.end_ns),
         "dots": series.single_requests(users),
-        "users": list(strips_in(source).users),
+        "users": list(strips.users),
         "load": load.load(source),
         "meters": meter_lines.drawn(source),
         "lanes": lanes.lanes(run),
@@ -169,7 +187,7 @@ def _head(stored: StoredRun, results: Overview, together: GroupOutcome) -> Marku
         verdicts.banner("bad", "Not ok", " ".join(together.problems))
         if results.ok and not together.is_met
         else verdicts.outcome(stored),
-        first_screen.failures([_column(stored)], {}),
+        first_screen.failures([column_of(stored)], {}),
         caveat(f"Note: {ran_out}.") if ran_out else None,
         cls="head answer",
     )

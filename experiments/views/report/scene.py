@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.recording.leadership import Belief, beliefs
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.fault_words import fault_title
-from splitbrain.experiments.results.store.source import Source, once_per_source
+from splitbrain.experiments.results.store.source import Source
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.axes import round_width_ns
 from splitbrain.experiments.views.report.charts import harm_keys, key_entry
@@ -26,19 +26,13 @@ from splitbrain.experiments.views.report.chronicle import chronicle, seconds_tex
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture, sites_of
 from splitbrain.experiments.views.report.fault_marks import marks
 from splitbrain.experiments.views.report.harm_areas import areas_of
-from splitbrain.experiments.views.report.harm_strips import Strips, strips_in, users_of
+from splitbrain.experiments.views.report.harm_strips import Strips
 from splitbrain.experiments.views.report.lanes import absences
 from splitbrain.experiments.views.report.markup import Markup, h
 
 FEWEST_BINS, BINS = 40, 120  # of a strip, before their length is rounded up
 DUE_PER_BIN = 8  # with fewer operations, chance would leave many bins empty
 EXACT = 200  # with more terms of leaders, or with groups, leaders are sampled at BINS times
-
-
-@once_per_source
-def scene_of(source: Source) -> dict[str, Any]:
-    """One run's data for `scene`. Times are in seconds."""
-    return with_strips(with_picture(scene_with(source, users_of(source)), source.plan), strips_in(source))
 
 
 def with_picture(run: dict[str, Any], plan: Plan) -> dict[str, Any]:
@@ -57,7 +51,7 @@ def with_strips(run: dict[str, Any], strips: Strips) -> dict[str, Any]:
 
 
 def scene_with(source: Source, table: Table) -> dict[str, Any]:
-    """`scene_of` a run without its picture and its strips, given its table of users."""
+    """One run's data for `scene`, without its picture and its strips. Times are in seconds."""
     run = before_final_wait(source.recording)
     sites = sites_of(run.topology)
     start_ns = min([run.warm_up_ns, *(fault.injected_ns for fault in run.faults)])
@@ -88,7 +82,7 @@ def scene(variants: Mapping[str, Sequence[dict[str, Any]]]) -> tuple[Markup, dic
     """The frame that the script draws into, and the data block that the page must hold.
 
     Args:
-        variants: for each, the `scene_of` of its runs. The first seed of the first variant is shown at first.
+        variants: for each, the data of its runs. The first seed of the first variant is shown at first.
     """
     runs = [run for of_variant in variants.values() for run in of_variant]
     if not runs:

@@ -11,12 +11,10 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.parameters import parameters_of
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.measure.recording.fault_details import shown_detail
-from splitbrain.experiments.results.judge.step_records import step_records
 from splitbrain.experiments.results.overview.caveats import of_recoveries
 from splitbrain.experiments.results.overview.formatting import at, precise_time, recovery_text
 from splitbrain.experiments.results.store import StoredRun, checksums
 from splitbrain.experiments.results.store.folder import EXPERIMENT
-from splitbrain.experiments.results.store.recorded import recording_of
 from splitbrain.experiments.results.store.summary import StepRecord, notes_on
 from splitbrain.experiments.text.decoding import decoded
 from splitbrain.experiments.text.node_ranges import short_lists
@@ -30,7 +28,7 @@ FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(rows: list[FaultImpact], stored: StoredRun) -> Markup:
+def faults_section(rows: list[FaultImpact], stored: StoredRun, steps: tuple[StepRecord, ...]) -> Markup:
     """The section on faults: what each one did, which were not injected, and the schedule's limits."""
     parts: list[Child] = []
     if not rows:
@@ -43,21 +41,10 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun) -> Markup:
             parts.append(note(with_code(as_sentence(timeout_note))))
         if len(rows) > FAULTS_SHOWN:
             parts.append(note(f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here."))
-    notes = notes_on(_steps(stored, rows))
+    notes = notes_on(steps)
     parts += [note(short_lists(text)) for text in notes[:FAULTS_SHOWN]]
     parts += [note(as_sentence(line)) for line in timeline.limits(stored.plan)]
     return titled("Faults", parts)
-
-
-def _steps(stored: StoredRun, rows: list[FaultImpact]) -> tuple[StepRecord, ...]:
-    """What became of each step, except those whose commands have their outcomes in the table of harms.
-
-    It is computed only if the run's summary lacks it.
-    """
-    effects = stored.summary.effects if stored.summary else None
-    if effects and effects.steps is not None:
-        return tuple(step for step in effects.steps if step not in effects.steps_with_undone_commands)
-    return step_records(stored.plan, recording_of(stored), [row.hit for row in rows])
 
 
 def _faults(rows: list[FaultImpact]) -> Markup:

@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain.experiments.compare.sides.pairing import Runs, by_point
-from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import METRICS
@@ -21,7 +20,6 @@ from splitbrain.experiments.results.store.what_ran import what_sides_ran
 from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.charts import spread
-from splitbrain.experiments.views.report.distribution import curve_of, measured_waits
 from splitbrain.experiments.views.report.elements import note, remark
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.models_map import models_map
@@ -30,7 +28,6 @@ from splitbrain.experiments.views.report.setup_view import file_given
 from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.surfaces import drawn
 from splitbrain.experiments.views.report.tradeoff_chart import tradeoff_section
-from splitbrain.experiments.views.report.users_view import is_judged
 from splitbrain.experiments.views.report.words import signed, state_of, table, when, word
 
 RUNS_SHOWN = 2_000
@@ -104,23 +101,15 @@ def _staleness(columns: Sequence[Runs]) -> Markup | None:
     return table(list(HEAD), rows, figures=1) if rows else None
 
 
-def latency_curves_of(columns: Sequence[Runs]) -> list[dict[str, Any]]:
-    """The distribution of each side's waits. Of a large comparison, each side has only its first runs."""
-    curves = []
-    for name, runs in columns[:CURVES]:
-        tables, _ = tables_of(list(filter(is_judged, runs))[: _runs_of_curve(columns)])
-        curves.append(curve_of(name, list(map(measured_waits, tables.values()))))
-    return [curve for curve in curves if curve["points"]]
-
-
-def _runs_of_curve(columns: Sequence[Runs]) -> int:
+def runs_of_curve(columns: Sequence[Runs]) -> int:
+    """How many runs of each side its latency curve may have."""
     return CURVES_OF // min(len(columns), CURVES)
 
 
 def _about_curves(columns: Sequence[Runs]) -> str:
     most_runs, about = max(len(runs) for _, runs in columns), ""
-    if most_runs > _runs_of_curve(columns):
-        about = f" A curve has the operations of a side's first {_runs_of_curve(columns)} runs."
+    if most_runs > runs_of_curve(columns):
+        about = f" A curve has the operations of a side's first {runs_of_curve(columns)} runs."
     elif most_runs > 1:
         about = " A curve has the operations of all of a side's runs."
     if len(columns) > CURVES:

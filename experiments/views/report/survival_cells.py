@@ -2,27 +2,22 @@
 
 import shlex
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from pathlib import Path
 from typing import Any, NamedTuple
-
-from msgspec.structs import replace
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.define.scenario import title_at
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, without_faults
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.store import StoredRun, StoreError
+from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.description import PLAN
-from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.report import first_screen, side_sections, verdicts
 from splitbrain.experiments.views.report.elements import caveat, note, titled
-from splitbrain.experiments.views.report.harm_strips import strips_of
 from splitbrain.experiments.views.report.harms_view import harm_list
 from splitbrain.experiments.views.report.markup import Markup, h
-from splitbrain.experiments.views.report.scene import scene, with_strips
-from splitbrain.experiments.views.tables.table import CALM, HarmCell
+from splitbrain.experiments.views.report.scene import scene
+from splitbrain.experiments.views.tables.table import CALM, HarmCell, HarmTable
 
 MOST_SCENES = 400  # runs with strips; the gravest come first
 
@@ -79,27 +74,25 @@ def opener(survival: Survival) -> Callable[[HarmCell], str | None]:
     )
 
 
-def read_scenes(
-    panels: Sequence[Panel], by_id: Mapping[str, StoredRun], read_scene: Callable[[Path], dict[str, Any]]
-) -> tuple[Markup, dict[str, Any]]:
-    """The frame for a panel's strips, and their data by the id of the run. Raises DamagedRun."""
-    names, read = {}, {}
-    for panel in sorted(panels, key=lambda one: one.design_cell.gravity, reverse=True)[:MOST_SCENES]:
-        summary = opened_run(panel.design_cell)[1]  # unlike the stored one, it is measured against the calm run
-        run, pools = summary.run, summary.users.pools if summary.users else ()
-        try:
-            strips = strips_of(replace(by_id[run], summary=summary), (pool.groups for pool in pools))
-            names[run], read[run] = panel.design, [with_strips(read_scene(by_id[run].path), strips)]
-        except DamagedRun:
-            raise
-        except StoreError, OSError:
-            continue
-    frame, data = scene(read)
+def scene_frame(scenes: Sequence[tuple[Panel, dict[str, Any]]]) -> tuple[Markup, dict[str, Any]]:
+    """The frame for a panel's strips, and their data by the id of the run. A scene is of its panel's `opened_run`."""
+    names, by_id = {}, {}
+    for panel, of_run in scenes:
+        run = opened_run(panel.design_cell).summary.run
+        names[run], by_id[run] = panel.design, [of_run]
+    frame, data = scene(by_id)
     by_run = {one["name"]: one | {"name": names[one["name"]]} for one in data.get("scene", ())}
     return h("template", frame, id="scene-frame"), by_run
 
 
-def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str], scenes: Mapping[str, Any]) -> Markup:
+def drawn(
+    panel: Panel,
+    periods: HarmTable,
+    by_id: Mapping[str, StoredRun],
+    *,
+    pages: Mapping[str, str],
+    scenes: Mapping[str, Any],
+) -> Markup:
     """The periods of a panel's run, what its fault made fail in any seed, and commands. The script adds its strips."""
     plan, summary = opened_run(panel.design_cell)
     ids = [run_cell.run[1].run for run_cell in panel.design_cell.run_cells]
@@ -118,7 +111,7 @@ def drawn(panel: Panel, by_id: Mapping[str, StoredRun], pages: Mapping[str, str]
     lacking = f"Strips are missing: a recording can't be read, or the page is at its limit of {MOST_SCENES} runs."
     return h(
         "div",
-        titled(title, harm_list(Run(plan, summary), [run for run in panel.calm if run.plan.seed == plan.seed])),
+        titled(title, harm_list(periods)),
         None if all(run in scenes for run in opened) else caveat(lacking),
         first_screen.failures([Runs(panel.design, failed)], pages, is_whole_page=False),
         note(("Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids])),

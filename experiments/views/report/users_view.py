@@ -3,14 +3,8 @@
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.sides.pairing import Side
-from splitbrain.experiments.compare.users.cells import Cells
-from splitbrain.experiments.compare.users.sections import sections_of
-from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.compare.users.user_changes import Section
-from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.overview.cell import VariantCell
-from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.designs.texts import lines_of
 from splitbrain.experiments.views.report.elements import folded, note, scrollable
@@ -33,22 +27,6 @@ def users_compared(comparison: Comparison) -> Markup | None:
 def every_user(comparison: Comparison) -> list[Markup]:
     """The tables with every fault and every change."""
     return [_drawn(part, part.users) for part in comparison.parts if part.users]
-
-
-def is_judged(run: StoredRun) -> bool:
-    """Whether a run's users count: it is complete."""
-    return run.state == "complete" and run.summary is not None
-
-
-def users_alone(name: str, runs: Sequence[StoredRun], loaded: Table | None = None) -> Markup | None:
-    """The table of runs that are compared with nothing. `loaded` is that of the only run, if the caller has it."""
-    judged = filter(is_judged, runs)
-    tables = {run.origin.run: loaded for run in judged} if loaded else tables_of(judged)[0]
-    if not tables:
-        return None
-    side = Side(letter="a", name=name, title=name, label=name, runs=(), seeds=())
-    sections = tuple(sections_of(Cells({"a": runs}, tables), changes={}, matched={}))
-    return users_compared(Comparison(identical=False, sides=(side,), differs=(), judged=(), metrics=(), users=sections))
 
 
 def _drawn(part: Comparison, sections: Sequence[Section]) -> Markup:

@@ -6,8 +6,8 @@
 
 A *failure* is a scenario with faults. It may be tried at several *places*, such as each region.
 
-table.py         makes the table. Start here
-cells.py         the cell of one design at one place
+table.py         arranges the cells in rows. Start here
+cells.py         the words for one design at one place
 rows.py          which places are shown, and which rows are joined
 words.py         the texts around the table
 markdown.py      all of it, for a pull request
@@ -15,7 +15,7 @@ lines.py         for a terminal: in words, or if it is long, in the layout below
 
 A long table has a line for each failure, with a *strip* that charts each cell's harm over time, and a *caption*.
 strip_layout.py  its lines
-row_strips.py    the strips, and the time that they cover
+row_strips.py    the strips
 captions.py      a cell's main numbers in the fewest words
 alike_places.py  which places of a failure share a line
 """

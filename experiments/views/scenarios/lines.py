@@ -15,7 +15,7 @@ MOST_LINES_WITH_HARMLESS = 24  # in a longer one, the places without harm lose t
 
 
 def fitted_lines(table: HarmTable, width: int, heads: Sequence[str] = ()) -> list[Text]:
-    """All rows of a table: in words, unless those are long and a line for each failure is shorter."""
+    """All rows: in words, unless those are long and a line for each failure is shorter. It needs `strips`."""
     in_words = table_lines(table, width, heads)
     is_short = len(in_words) <= MOST_LINES
     if len(in_words) > MOST_LINES_WITH_HARMLESS:

@@ -65,11 +65,15 @@ class _Entry(NamedTuple):
 _GridRow: TypeAlias = list[_Entry]  # the title, and then an entry for each design
 
 
+def with_rows_of_strips(table: HarmTable) -> HarmTable:
+    """A table with the rows that get strips: places that are alike share one, and those without harm have none."""
+    return without_harmless_places(table._replace(rows=tuple(joined_places(table.rows))))
+
+
 def lines_with_strips(table: HarmTable, width: int, heads: Sequence[str]) -> Iterator[Text]:
     """The whole table with its legend and notes. Designs that don't fit side by side go into further bands."""
-    table = table._replace(rows=tuple(joined_places(table.rows)))
-    table = without_harmless_places(table)
-    strips = row_strips(table.rows, STEPS)
+    table = with_rows_of_strips(table)
+    strips = row_strips(table.strips)
     notes = Footnotes()
     grid = _grid(table, heads, strips, notes)
     bands = in_bands(range(len(heads)), lambda band: total_width([LEAST_TITLE] + [LEAST_CELL] * len(band)) <= width)

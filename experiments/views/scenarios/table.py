@@ -3,24 +3,21 @@
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.results.harms.cells.design_cell import before_faults, without_faults
 from splitbrain.experiments.results.survival.table import Scenario, Survival
 from splitbrain.experiments.views.scenarios.rows import FaultScenario, rows_at_each_place, shown_rows
-from splitbrain.experiments.views.tables.cached_cells import remembered_rows
 from splitbrain.experiments.views.tables.summary import with_summary
 from splitbrain.experiments.views.tables.table import CALM, HarmCell, HarmRow, HarmTable
 
 
-class _Column(NamedTuple):
+class CellsOfDesign(NamedTuple):
     """The cells of one design."""
 
     usual: HarmCell
     by_place: Mapping[tuple[str, str], HarmCell]  # by the names of the scenario and of the place
 
 
-def harm_table(table: Survival, *, with_measures: bool = False) -> HarmTable:
-    """What each design's users get under each failure, and without any. `with_measures` adds what blocks need."""
-    columns = [_column(table, column, with_measures=with_measures) for column in range(len(table.designs))]
+def scenario_table(table: Survival, columns: Sequence[CellsOfDesign]) -> HarmTable:
+    """Arranges the cells of each design in rows."""
     usual = [column.usual for column in columns]
     failures = [_fault_scenario(row, columns) for row in table.failures]
     harms = HarmTable(
@@ -34,30 +31,7 @@ def harm_table(table: Survival, *, with_measures: bool = False) -> HarmTable:
     return with_summary(harms, table.runs)
 
 
-def _column(table: Survival, column: int, *, with_measures: bool) -> _Column:
-    """One without a calm scenario has as its usual cell the time before its first failure."""
-    first_row = next(row for row in table.rows if row.cells[column].places)
-    usual_runs, has_calm = first_row.cells[column].places[0].runs, first_row is table.calm
-    places = {(row.name, place.name): place for row in table.failures for place in row.cells[column].places}
-
-    def counted() -> list[HarmRow]:
-        from splitbrain.experiments.views.scenarios.cells import DesignCells  # lazy: it imports numpy
-
-        design = DesignCells(table.runs_of(column), with_measures=with_measures)
-        usual = design.calm(usual_runs, with_checks=True) if has_calm else design.before_faults(usual_runs)
-        return [HarmRow((), (usual, *(design.under_faults(place.runs) for place in places.values())))]
-
-    inputs = "scenarios", has_calm, [(key, len(place.runs)) for key, place in places.items()]
-    (row,) = counted() if with_measures else remembered_rows(table.runs_of(column), inputs, counted)
-    usual, *under_faults = row.cells
-    by_place = {}
-    for (key, place), cell in zip(places.items(), under_faults, strict=True):
-        by_place[key] = cell._replace(design_cell=place.design_cell)
-    usual_harms = without_faults(usual_runs) if has_calm else before_faults(usual_runs)
-    return _Column(usual._replace(design_cell=usual_harms), by_place)
-
-
-def _fault_scenario(row: Scenario, columns: Sequence[_Column]) -> FaultScenario:
+def _fault_scenario(row: Scenario, columns: Sequence[CellsOfDesign]) -> FaultScenario:
     places = []
     for outcome, column in zip(row.cells, columns, strict=True):
         places.append({place.name: column.by_place[row.name, place.name] for place in outcome.places})

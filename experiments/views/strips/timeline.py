@@ -6,7 +6,7 @@ faults come at the same times form a block, with one time axis and one set of st
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 from splitbrain.experiments.results.harms.cells.user_names import short_region
 from splitbrain.experiments.results.harms.runs import Run
@@ -16,7 +16,10 @@ from splitbrain.experiments.views.axes import round_width_ns
 from splitbrain.experiments.views.strips.marks import FINE, IDLE, keys_of
 
 if TYPE_CHECKING:
+    from splitbrain.experiments.results.harms.series import ClassCounts
     from splitbrain.experiments.views.strips.users import UserStrips
+
+RunSeries: TypeAlias = Mapping[str, "ClassCounts"]  # by the folder of each readable run, its requests in STEPS steps
 
 TWO_LEADERS = "!"
 MOST_ROWS = 24  # of all variants together; then a workload's best strips share a row
@@ -51,7 +54,7 @@ class _Variant(NamedTuple):
 
 
 def strips_of(
-    variants: Mapping[str, Sequence[Run]], *, has_leaders: bool = True, is_brief: bool = False
+    variants: Mapping[str, Sequence[Run]], series: RunSeries, *, has_leaders: bool = True, is_brief: bool = False
 ) -> Strips | None:
     """The strips of some runs by variant; None without timelines, or if there was no fault and no harm.
 
@@ -62,7 +65,7 @@ def strips_of(
     failed_by_seed = _failed_by_seed(variants)
     drawable = []
     for name, runs in variants.items():
-        if variant := _variant(name, runs, failed_by_seed):
+        if variant := _variant(name, runs, series, failed_by_seed=failed_by_seed):
             drawable.append(variant)
     if not any(map(_is_eventful, drawable)):
         return None
@@ -106,7 +109,9 @@ def _variant_strips(variant: _Variant, most_rows: int, *, has_leaders: bool, is_
     return tuple(strips)
 
 
-def _variant(name: str, runs: Sequence[Run], failed_by_seed: Mapping[int, int]) -> _Variant | None:
+def _variant(
+    name: str, runs: Sequence[Run], series: RunSeries, *, failed_by_seed: Mapping[int, int]
+) -> _Variant | None:
     """What to draw of a variant; None if no run has a timeline.
 
     That is the median of all its runs if their faults come at the same times. Otherwise a median has no meaning, and
@@ -126,8 +131,9 @@ def _variant(name: str, runs: Sequence[Run], failed_by_seed: Mapping[int, int]) 
     regions = plans[0].cluster.regions
     if not all(_is_same_schedule(timelines[0], other) for other in timelines):
         caption = f"seed {plans[0].seed} only, the worst"
-        return _Variant(name, regions, timelines[:1], UserStrips(summaries[:1]), caption)
-    return _Variant(name, regions, timelines, UserStrips(summaries), _median_caption(len(timelines), len(runs)))
+        return _Variant(name, regions, timelines[:1], UserStrips(summaries[:1], series), caption)
+    caption = _median_caption(len(timelines), len(runs))
+    return _Variant(name, regions, timelines, UserStrips(summaries, series), caption)
 
 
 def _median_caption(drawn_count: int, run_count: int) -> str:

@@ -5,17 +5,15 @@ line are its characters, one for each step of time; see `marks.py`.
 """
 
 from collections import Counter
-from collections.abc import Sequence
-from pathlib import Path
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.results.harms.cells.user_names import EVERYONE, short_region, users_title
 from splitbrain.experiments.results.harms.cells.words import FEW
-from splitbrain.experiments.results.harms.runs import stored_evidence
-from splitbrain.experiments.results.harms.series import ClassCounts, series_in
+from splitbrain.experiments.results.harms.series import ClassCounts
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact, SpanMs
-from splitbrain.experiments.results.store.timeline import STEPS, UserGroup
+from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.views.strips.marks import ORDER, marks_of, median_marks
 
 LEAST_ROWS = 3  # that a workload may always have
@@ -29,11 +27,11 @@ class _Seed(NamedTuple):
 class UserStrips:
     """The lines for the users of one design, from those of its runs that can be read. A line is a label and marks."""
 
-    def __init__(self, runs: Sequence[Summary]) -> None:
+    def __init__(self, runs: Sequence[Summary], series_by_folder: Mapping[str, ClassCounts]) -> None:
         self._seeds: list[_Seed] = []
         for run in runs:
-            if run.impact and (evidence := stored_evidence(Path(run.dir))):
-                self._seeds.append(_Seed(series_in(evidence, run.impact, STEPS), run.impact))
+            if run.impact and run.dir in series_by_folder:
+                self._seeds.append(_Seed(series_by_folder[run.dir], run.impact))
         all_series = (seed.series for seed in self._seeds)
         self._users = sorted({series.facts.users[group] for series in all_series for group in series.measured_groups})
         self.is_readable = bool(self._seeds)

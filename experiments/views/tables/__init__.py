@@ -9,6 +9,5 @@ The tables of periods and of scenarios are *in words*: rows of statements, with 
 table.py         their rows and cells
 lines.py         their lines in a terminal
 summary.py       the line below them, on lost writes and on the machine's lag (lag_words.py)
-cached_cells.py  keeps their words for the next command
 worst_cell.py    sums up a design's column in one cell
 """

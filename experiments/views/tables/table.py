@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.experiments.define.scenario import title_at
+from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.cells.statement import Statement
@@ -15,8 +16,9 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Cause
 from splitbrain.experiments.results.store.timeline import UserGroup
 
-if TYPE_CHECKING:  # it imports numpy
+if TYPE_CHECKING:  # they import numpy
     from splitbrain.experiments.results.periods.measures import Measures
+    from splitbrain.experiments.results.survival.cell_series import ChartSeries, RowSeries
 
 CALM = "without a fault"
 CHECKS = "at the end"
@@ -56,6 +58,7 @@ class HarmCell(NamedTuple):
     severity: tuple[float, ...] = ()  # a key that sorts the cell with the worst harm to users last
     in_short: InShort = InShort()  # under a scenario
     measures: Measures | None = None  # only if a view wants blocks
+    chart: ChartSeries | None = None  # only under a scenario, on a page
 
     @property
     def text(self) -> str:
@@ -113,6 +116,8 @@ class HarmTable(NamedTuple):
     rows_by_place: tuple[HarmRow, ...] = ()  # like `rows`, but no place is joined or left out
     harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out
     sampled: str = ""  # sentences on the failures that were tried at only some of their places
+    strips: Sequence[RowSeries] = ()  # only for `fitted_lines`: by the rows that `with_rows_of_strips` leaves
+    chart_scale: Span | None = None  # only on a page: the time that the charts of most cells cover
 
     @property
     def is_of_scenarios(self) -> bool:

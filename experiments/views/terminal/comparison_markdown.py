@@ -4,16 +4,13 @@ from collections.abc import Iterator
 from textwrap import indent
 
 from splitbrain.experiments.compare import words
-from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
-from splitbrain.experiments.views.designs.order import shown_table
-from splitbrain.experiments.views.designs.screen import design_screen
-from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.designs.sides import ShownComparison
 from splitbrain.experiments.views.designs.texts import facts, lines_of
 from splitbrain.experiments.views.tables.markdown import (
     Markdown,
@@ -29,16 +26,14 @@ DIFFERENCES_SHOWN = 10
 BOLD = ("worse", "better", "changed")
 
 
-def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False) -> str:
-    """The screen of the terminal, with all rows. The arguments are those of `print_comparison`."""
+def comparison_markdown(shown: ShownComparison, *, full: bool, requested: bool) -> str:
+    """The screen of the terminal, with all rows. The arguments are those of `comparison_view`."""
+    comparison, gate, tables, designs = shown
     lines = [f"- {escaped(line)}" for line in facts(comparison, full=full)]
-    for title, table in shown_tables(comparison, full=full, gate=gate):
+    for title, table in tables:
         if title:
             lines += ("", bold(title))
         lines += ("", *markdown_lines(table))
-    designs = None
-    if has_design_table(comparison):
-        designs = design_screen(shown_table(comparison, with_outcomes=gate is not None))
     if designs and not full:
         lines += designs.block_markdown()
     if full:

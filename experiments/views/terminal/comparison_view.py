@@ -5,15 +5,12 @@ from collections.abc import Iterable, Iterator
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import ShortNames, has_design_table
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.designs.order import shown_table
-from splitbrain.experiments.views.designs.screen import design_screen
-from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.views.designs.sides import ShownComparison
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
@@ -30,21 +27,16 @@ from splitbrain.experiments.views.terminal.harms_view import whole_width
 MOST_NOTES = 2  # on the first screen; `--full` prints all
 
 
-def print_comparison(
-    out: Console, comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False
-) -> None:
+def comparison_view(out: Console, shown: ShownComparison, *, full: bool, requested: bool) -> None:
     """Print one screen that ends with the sentence on two sides, or the table of more, and with the gate.
-
-    The sentences on two fabrics have all numbers, so those get no table unless a gate may quote it.
 
     Args:
         full: add all cells and rows, each window's users, intervals, percentiles, and all that differs.
         requested: the user chose the metrics, so print those of two sides with their intervals.
     """
+    comparison, gate, tables, screen = shown
     width = whole_width(out)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
-    has_tables = full or gate is not None or not compared_fabrics(comparison)
-    tables = shown_tables(comparison, full=full, gate=gate) if has_tables else []
     for title, table in tables:
         print_lines(out, (Text(), *text_lines(title, width, "bold")))
         short = _short_names(comparison, table)
@@ -56,8 +48,7 @@ def print_comparison(
     elif requested and not has_design_table(comparison):
         print_metrics(out, comparison)
     caveats = _caveats(comparison, width, full=full)
-    if has_design_table(comparison):
-        screen = design_screen(shown_table(comparison, with_outcomes=gate is not None))
+    if screen:
         if screen.blocks and not full:
             print_lines(out, (Text(), *screen.block_lines(width)))
         ending = screen.table_lines(width)

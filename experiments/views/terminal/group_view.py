@@ -31,12 +31,13 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.overview.surfaces import surfaces
+from splitbrain.experiments.views.strips.timeline import RunSeries
 from splitbrain.experiments.views.tables.grid import grid
 from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.curves import DRAWN, curves, lines
 from splitbrain.experiments.views.terminal.ending import Ending
 from splitbrain.experiments.views.terminal.fitting import Lines, print_lines
-from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
+from splitbrain.experiments.views.terminal.harms_view import PeriodsView, print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import is_default_store, plain_table
 from splitbrain.experiments.views.terminal.phases_view import print_phases
 from splitbrain.experiments.views.terminal.run_view import (
@@ -75,12 +76,17 @@ def print_group(
     together: GroupJudgement,
     *,
     total: int,
+    periods: PeriodsView,
+    series: RunSeries,
     ending: Ending,
 ) -> None:
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
-    group_view(out, done, expected=together.expected, ending=ending)
-    print_claims(out, together.claims)
     variants = runs_by_variant(done)
+    print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
+    print_strips(out, variants, series)
+    print_harms(out, periods, ending)
+    _print_metrics(out, done, together.expected)
+    print_claims(out, together.claims)
     summaries = [run.summary for run in done]
     headline = group_verdict(summaries, total, is_group_ok=together.is_met) + untested_count(variants.values())
     checks = summaries[0].verdicts if summaries and len(summaries) == total else ()
@@ -98,13 +104,10 @@ def _interrupted(done: Sequence[Finished]) -> str:
     return f", {count} interrupted" if count else ""
 
 
-def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], ending: Ending) -> None:
-    """Print the harms, a row for each run, the variants side by side and as curves, and what was expected of them."""
-    print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
+def _print_metrics(out: Console, done: Sequence[Finished], expected: Sequence[GroupExpected]) -> None:
+    """Print a row for each run, the variants side by side and as curves, and what was expected of them."""
     variants = runs_by_variant(done)
     summaries = {name: [run.summary for run in runs] for name, runs in variants.items()}
-    print_strips(out, variants)
-    print_harms(out, variants, ending)
     print_metrics_heading(out)
     out.print(_runs(done))
     measured = {name: [run.metrics for run in runs] for name, runs in summaries.items()}

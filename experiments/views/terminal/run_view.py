@@ -66,8 +66,9 @@ from splitbrain.experiments.views.overview.claim_words import (
     subject_text,
     verdict_text,
 )
+from splitbrain.experiments.views.strips.timeline import RunSeries
 from splitbrain.experiments.views.terminal.fitting import print_lines
-from splitbrain.experiments.views.terminal.harms_view import print_harms, print_metrics_heading
+from splitbrain.experiments.views.terminal.harms_view import PeriodsView, print_harms, print_metrics_heading
 from splitbrain.experiments.views.terminal.output import plain_table, run_label
 from splitbrain.experiments.views.terminal.phases_view import print_phases
 from splitbrain.experiments.views.terminal.services_table import services_table
@@ -88,13 +89,14 @@ OPERATION_COLUMNS = {
 OF_OUTAGES = (DOWNTIME, "downtime_is_bound", OUTAGE)  # only on request, since the cells state how long an outage was
 
 
-def run_view(out: Console, path: Path, plan: Plan, summary: Summary, calm: Sequence[Run] = ()) -> None:
-    """Print the results of a run, except the list of its metrics. `calm` may have its calm run."""
+def run_view(out: Console, path: Path, run: Run, *, periods: PeriodsView, series: RunSeries) -> None:
+    """Print the results of a run, except the list of its metrics."""
+    plan, summary = run
     out.print(_headline(plan, summary), soft_wrap=True)
     print_what_ran(out, [(plan, summary)])
     out.print()
-    print_strips(out, {"": [Run(plan, summary)]})
-    print_harms(out, {"": [Run(plan, summary)]}, calm=calm)
+    print_strips(out, {"": [run]}, series)
+    print_harms(out, periods)
     print_metrics_heading(out)
     ran_out = clients_ran_out(summary.metrics)
     if summary.metrics:

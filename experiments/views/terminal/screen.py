@@ -18,6 +18,7 @@ from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.views.overview.metric_lines import metric_rows, usual_rows
 from splitbrain.experiments.views.periods.final_state import final_statements
+from splitbrain.experiments.views.strips.timeline import RunSeries
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.views.terminal.group_view import more_and_page, runs_by_variant, store_option_of
@@ -26,7 +27,6 @@ from splitbrain.experiments.views.terminal.run_view import replay_of
 from splitbrain.experiments.views.terminal.screen_notes import as_expected_lines, heading, problem_lines
 from splitbrain.experiments.views.terminal.strips_view import strip_lines
 
-MOST_WITH_STRIPS = 4  # designs
 FEW_LINES = 24  # for one or two designs, if their table allows it
 
 
@@ -47,6 +47,8 @@ def print_screen(
     together: GroupJudgement,
     *,
     total: int,
+    periods: PeriodsView | None,
+    series: RunSeries | None,
     chart: Sequence[str] = (),
     more: Sequence[str] = (),
     ending: Ending = NO_ENDING,
@@ -55,6 +57,8 @@ def print_screen(
     """Print the results of one run or of a group.
 
     Args:
+        periods: None if the blocks of the `ending` take their place.
+        series: None for a screen without strips.
         chart: a command's own chart, which only the last form lacks.
         more: a command's own lines.
         ending: the comparison of its designs.
@@ -63,7 +67,6 @@ def print_screen(
     variants, width = runs_by_variant(done), out.width if is_whole else width_of(out)
     results = overview(variants, total=total, is_group_ok=together.is_met)
     is_few = len(variants) <= MOST_SIDE_BY_SIDE
-    has_strips = is_whole or not ending.is_table or len(variants) <= MOST_WITH_STRIPS
     setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)
     descriptions = [" ".join(text.split()) for text in results.descriptions]
     remarks = [*problem_lines(variants, together), *more, *_commands(done, group, total, width)]
@@ -71,17 +74,16 @@ def print_screen(
     answer = ending.lines(table_width)
     has_requests = any(run.impact.users for runs in variants.values() for run in runs)
     usual = usual_rows(variants) if len(variants) == 1 and has_requests else []
-    periods = cache(partial(PeriodsView, variants))
 
     @cache
     def table(*, has_context: bool) -> list[Text]:
-        if ending.is_table and not is_whole:
+        if periods is None:
             return ending.block_lines(table_width)
         named = metric_rows(results, is_brief=not has_context) if is_few else []
         rows = {row.name: row for row in (*usual, *named)}
-        return periods().lines(width, list(rows.values()), ending=ending)
+        return periods.lines(width, list(rows.values()), ending=ending)
 
-    strips_in = cache(partial(strip_lines, variants, width))
+    strips_in = cache(partial(strip_lines, variants, series or {}, width))
 
     def draw(form: Form) -> list[Text | str]:
         has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
@@ -93,7 +95,7 @@ def print_screen(
             ],
             () if is_short else chart,
         ]
-        if has_strips:
+        if series is not None:
             strip_form = Form.WHOLE if is_few else form
             parts.append(strips_in(has_leaders=strip_form < Form.NO_LEADERS, is_brief=strip_form >= Form.ONE_STRIP))
         parts += [

@@ -10,21 +10,26 @@ from rich.text import Text
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.timeline import STEPS
 from splitbrain.experiments.views.strips.marks import coloured, legend_lines
-from splitbrain.experiments.views.strips.timeline import TWO_LEADERS, Strip, strips_of
+from splitbrain.experiments.views.strips.timeline import TWO_LEADERS, RunSeries, Strip, strips_of
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 
 
-def print_strips(out: Console, variants: Mapping[str, Sequence[Run]]) -> None:
+def print_strips(out: Console, variants: Mapping[str, Sequence[Run]], series: RunSeries) -> None:
     """Print the strips with their legend, if there are any."""
-    if lines := strip_lines(variants, out.width):
+    if lines := strip_lines(variants, series, out.width):
         print_lines(out, [*lines, ""])
 
 
 def strip_lines(
-    variants: Mapping[str, Sequence[Run]], width: int, *, has_leaders: bool = True, is_brief: bool = False
+    variants: Mapping[str, Sequence[Run]],
+    series: RunSeries,
+    width: int,
+    *,
+    has_leaders: bool = True,
+    is_brief: bool = False,
 ) -> list[Text]:
     """The lines of `strips_of`, and their legend."""
-    if not (strips := strips_of(variants, has_leaders=has_leaders, is_brief=is_brief)):
+    if not (strips := strips_of(variants, series, has_leaders=has_leaders, is_brief=is_brief)):
         return []
     width = min(width, COLUMNS)
     lines, legend = list(_lines(strips.lines, width)), legend_lines(strips.legend, width)

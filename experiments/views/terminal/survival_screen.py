@@ -9,7 +9,6 @@ from rich.text import Text
 from splitbrain.experiments.define.plan.repeatable import why_no_changes
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
-from splitbrain.experiments.results.harms.runs import runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE
@@ -17,7 +16,6 @@ from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.results import fabrics_text, verdict_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.summary import untested_line
-from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.results.survival.table import Place, Survival
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.node_ranges import short_lists
@@ -25,7 +23,6 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.claim_words import unmet_lines
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
-from splitbrain.experiments.views.scenarios.table import harm_table
 from splitbrain.experiments.views.tables.layout import wrapped
 from splitbrain.experiments.views.tables.lines import table_lines
 from splitbrain.experiments.views.tables.table import HarmTable
@@ -46,19 +43,20 @@ def print_survival(
     together: GroupJudgement,
     *,
     total: int,
+    table: Survival,
+    harms: HarmTable | None,
     is_full: bool = False,
     more: Lines = (),
     ending: Ending = NO_ENDING,
-) -> bool:
-    """Print the table of these runs, and return whether they have one.
+) -> None:
+    """Print the table of these runs.
 
     Args:
+        harms: the table's cells; None if the blocks of the `ending` take their place.
         is_full: add each place, and all notes.
         more: a command's own lines.
         ending: the comparison of the designs.
     """
-    if (table := shown_survival(runs_with_summaries(done))) is None:
-        return False
     width = whole_width(out)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
     descriptions = [plan.description] if plan.description and (is_full or not scenario_of(plan)) else []
@@ -74,7 +72,7 @@ def print_survival(
     print_lines(out, heading(title, verdict, table.cases, width, ok=together.ok))
     print_wrapped([*descriptions, *words.facts(table, None if is_full else width)])
     out.print()
-    harms = None if ending.is_table and not is_full else ending.with_numbers(harm_table(table))
+    harms = harms and ending.with_numbers(harms)
     if harms is None:
         print_lines(out, [*ending.block_lines(width), ""])
     else:
@@ -85,7 +83,7 @@ def print_survival(
     print_wrapped(met_lines(table.runs, together, is_full=is_full))
     if harms is None:
         print_lines(out, [*commands, "", *ending.lines(width)])
-        return True
+        return
     print_lines(out, ["", *ending.lines(width)] if ending.is_table else ending.lines(width))
     if is_full:
         if _texts(harms.by_place()) != _texts(harms):
@@ -93,12 +91,11 @@ def print_survival(
             print_lines(out, ["", Text("All harms at each place", "bold"), *table_lines(by_place, width), ""])
         print_claims(out, together.claims)
     print_lines(out, commands)
-    return True
 
 
-def print_cell(out: Console, cell: Survival) -> None:
+def print_cell(out: Console, cell: Survival, harms: HarmTable) -> None:
     """Print all harms at each place of a table that has only one cell, beside the calm one."""
-    print_lines(out, [*table_lines(harm_table(cell).by_place(), whole_width(out), heads=words.heads(cell)), ""])
+    print_lines(out, [*table_lines(harms.by_place(), whole_width(out), heads=words.heads(cell)), ""])
 
 
 def _texts(table: HarmTable) -> dict[str, list[str]]:

@@ -6,8 +6,8 @@ from support.stores.made_harms import EVERYONE
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.designs.table import design_table
+from splitbrain.experiments.pipeline.designs import harms_by_period
 from splitbrain.experiments.results.store.harms import VERSION, Impact
-from splitbrain.experiments.views.designs.blocks import harms_by_period
 
 
 def design(fsync_ms):

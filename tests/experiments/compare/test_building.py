@@ -6,8 +6,8 @@ from support.stores.made_harms import EVERYONE, harm
 
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.pipeline.documents import document_of
 from splitbrain.experiments.results.store.harms import Impact
-from splitbrain.experiments.views.designs.document import document_of
 
 P50 = "latency_p50_ms"
 

@@ -12,11 +12,11 @@ from support.stores.made_harms import EVERYONE, grave
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.sides.pairing import NewestRuns
+from splitbrain.experiments.pipeline.designs import design_screen
 from splitbrain.experiments.results.store.harms import VERSION, Impact
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.sort_keys import SortKey, sort_keys
 from splitbrain.experiments.views.designs.order import failures_by_row, sorted_table
-from splitbrain.experiments.views.designs.screen import design_screen
 
 P99, WRITES = "latency_p99_ms", "latency_p99_ms[region=eu,op=write]"
 

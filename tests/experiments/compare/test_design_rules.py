@@ -18,8 +18,8 @@ from splitbrain.experiments.compare.sides.parameters import Difference
 from splitbrain.experiments.compare.users.measures import MEDIAN
 from splitbrain.experiments.compare.users.user_changes import CellChange, Certainty, Section, UserRow
 from splitbrain.experiments.measure.over_seeds import over_seeds
+from splitbrain.experiments.pipeline.comparisons import markdown
 from splitbrain.experiments.views.terminal.comparison_details import print_details
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 
 
 def worst(values_by_failure, better="lower"):

@@ -7,8 +7,8 @@ from support.stores.compared_runs import PLAN, side, stored
 from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.answer.gate import gate_of
+from splitbrain.experiments.pipeline.comparisons import markdown
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 
 P50 = "latency_p50_ms"
 SEEDS = range(1, 6)

@@ -15,11 +15,9 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result, verdict_sentences
 from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison, shown_tables
 from splitbrain.experiments.results.store.users import load_table
-from splitbrain.experiments.views.designs.sides import shown_tables
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 
 RAFT = {"cluster": {"nodes": 3}, "system": "raft", "workload": {"register": {"rate": "20/s"}}, "duration": "9s"}
 CRASH = [{"at": "4s", "for": "4s", "crash": {"nodes": "leader"}}]

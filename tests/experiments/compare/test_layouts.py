@@ -11,11 +11,10 @@ from support.stores.compared_runs import compared, side
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.sides.parameters import Difference
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.designs.usual_numbers import usual_numbers
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 from splitbrain.experiments.views.terminal.shift_picture import COLUMNS, picture
 
 P50 = "latency_p50_ms"

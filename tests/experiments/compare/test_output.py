@@ -18,11 +18,10 @@ from support.stores.compared_runs import compared, side, stored
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare import words as told
 from splitbrain.experiments.compare.comparison import ShiftRow
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 from splitbrain.experiments.views.terminal.shift_picture import COLUMNS, picture
 
 SLOWER = """\

@@ -9,12 +9,11 @@ from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, compare_sides
 from splitbrain.experiments.compare.sides.pairing import grouped
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 
 P50 = "latency_p50_ms"
 

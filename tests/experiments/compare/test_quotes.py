@@ -9,7 +9,7 @@ import splitbrain
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
-from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.pipeline.comparisons import shown_tables
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.views.designs.sides import shown_tables
+from splitbrain.experiments.pipeline.comparisons import shown_tables
 
 STORES = """\
 from splitbrain.nodes import Refused, Service

@@ -13,9 +13,9 @@ from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
 from splitbrain.experiments.define.plan import WorkloadPlan
+from splitbrain.experiments.pipeline.comparisons import markdown
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
 
 BASE = [100.0, 104.0, 97.0, 101.0, 99.0, 103.0, 98.0, 102.0]
 

@@ -7,9 +7,9 @@ from support.stores.compared_runs import stored
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.designs.table import design_table
 from splitbrain.experiments.compare.sides.split import split_runs
+from splitbrain.experiments.pipeline.designs import design_screen
+from splitbrain.experiments.pipeline.documents import table_document
 from splitbrain.experiments.results.store.marks import tag
-from splitbrain.experiments.views.designs.document import table_document
-from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.exporters.sheets import design_columns
 from splitbrain.experiments.views.notebook.design_frame import design_frame
 

@@ -16,12 +16,11 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.users.user_changes import Certainty
+from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 from splitbrain.experiments.views.report.users_view import users_compared
 from splitbrain.experiments.views.terminal.comparison_junit import junit
-from splitbrain.experiments.views.terminal.comparison_markdown import markdown
-from splitbrain.experiments.views.terminal.comparison_view import print_comparison
 
 FUNCTIONS = ("read", "write")
 HARMS = st.builds(

@@ -17,7 +17,8 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_metrics import live_metrics
 from splitbrain.experiments.cli.prometheus import series
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.pipeline.requests import with_classes
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.meters.families import DUE_FAMILY
@@ -30,7 +31,6 @@ from splitbrain.experiments.views.exporters.grafana.promql import Scope
 from splitbrain.experiments.views.exporters.openmetrics import SECOND
 from splitbrain.experiments.views.exporters.receiver import Receiver
 from splitbrain.experiments.views.exporters.remote_write import send_runs
-from splitbrain.experiments.views.exporters.request_classes import with_classes
 
 LOOSE = """
 name: loose

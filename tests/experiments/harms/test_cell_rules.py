@@ -8,7 +8,7 @@ from support.stores.made_harms import run
 from splitbrain.experiments.results.harms.cells.matching import matched_rows
 from splitbrain.experiments.results.harms.runs import Run, calm_runs
 from splitbrain.experiments.results.store.harms import InjectedStep, LateTime, StepRow
-from splitbrain.experiments.views.scenarios.row_strips import _common_length_ns, _Times
+from splitbrain.experiments.results.survival.strips import _common_length_ns, _Times
 from splitbrain.experiments.views.strips.marks import _height_mark
 from splitbrain.experiments.views.tables.lag_words import _when
 

@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 from support.stores.stalled_runs import HARMLESS, stalled_run, stalls
 
 from splitbrain.experiments.measure.users.columns import RequestColumns
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.evidence.request_lag import _lag_during, _lag_of_wait
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.lag import WAKE_UPS, lag_of
-from splitbrain.experiments.views.periods.table import shown_periods
 
 BUSY = stalls(3_100, 16, count=80, every_ms=22)
 PATIENT = {"register": {"rate": "100/s", "timeout": "2s"}}

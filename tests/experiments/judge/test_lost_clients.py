@@ -11,6 +11,7 @@ from splitbrain.cluster.journal import NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import Observed, Recording
 from splitbrain.experiments.measure.recording.recording import FinalRecord
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.judge.claims import judge_claims
@@ -20,7 +21,6 @@ from splitbrain.experiments.results.overview.results import verdict_of
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.summary import LostClient
 from splitbrain.experiments.run.execute import execute
-from splitbrain.experiments.views.periods.table import shown_periods
 
 SERVER, C1, C2 = 0, 3, 4
 KILLED = NodeStopped(killed_process=True)

@@ -6,10 +6,9 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.define.spec.file_model import fields_of
 from splitbrain.experiments.define.spec.schedule import SteadyFile
+from splitbrain.experiments.pipeline.run_pages import page_of_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.results.upgrade.summary import upgraded_summary
-from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.run_page import run_page
 
 FILE = {
     "name": "steps",
@@ -175,6 +174,6 @@ def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_rec
         run = replace(run, summary=replace(run.summary, effects=None))
         run = replace(run, summary=upgraded_summary(run))
     with opened(run) as source:
-        page = run_page(source, run_commands(source)).html()
+        page = page_of_run(source).html()
     assert "slow_fsync" in page
     assert "made no sync call" not in page

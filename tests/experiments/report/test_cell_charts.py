@@ -11,15 +11,14 @@ from support.command import splitbrain, write
 from support.laws.history_sql import History
 from support.stores.chart_areas import cell_charts, heights
 
+from splitbrain.experiments.pipeline.run_pages import scene_of, strips_in
+from splitbrain.experiments.pipeline.scenarios import harm_table, with_chart_series
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.harm_areas import LEAST_HEIGHT
-from splitbrain.experiments.views.report.harm_strips import strips_in
-from splitbrain.experiments.views.report.scene import scene_of
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 BEGIN_MS, END_MS = 2_000, 8_000
 BASE = {
@@ -64,7 +63,7 @@ def column_of(folder, experiment):
     scenarios = {"steps": experiment.get("chaos", [])}
     splitbrain("run", write(folder, json.dumps(settings | {"scenarios": scenarios})), store=folder)
     run = find_run(folder, "@last")
-    return harms_view.drawn(harm_table(table_of({"": [Run(run.plan, run.summary)]})))
+    return harms_view.drawn(with_chart_series(harm_table(table_of({"": [Run(run.plan, run.summary)]}))))
 
 
 def history_of(folder):

@@ -7,9 +7,10 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare.sides.pairing import Runs, by_point
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.pipeline.bundle import by_interest
+from splitbrain.experiments.pipeline.side_pages import page_of_sides
 from splitbrain.experiments.results.opening import find_group
-from splitbrain.experiments.views.report.bundle import by_interest
-from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions
 
 PASSED = Verdict(valid=True, checked=1)
 FAILED = Verdict(valid=False, checked=1, reason="order7 was charged twice")
@@ -29,12 +30,12 @@ def text_of(markup):
 
 
 def first_screen(sides, **options):
-    return text_of(sides_page(sides, Drawn(), PageOptions({}, **options)).head)
+    return text_of(page_of_sides(sides, Drawn(), PageOptions({}, **options)).head)
 
 
 def periods_of(sides):
     (section,) = (
-        section for section in sides_page(sides, Drawn(), PageOptions({})).sections if section.title == "Periods"
+        section for section in page_of_sides(sides, Drawn(), PageOptions({})).sections if section.title == "Periods"
     )
     return text_of(section.body)
 

@@ -6,6 +6,7 @@ from support.command import splitbrain, write
 from support.stores.made_harms import grave
 from support.stores.made_periods import Fault, cut, failed, made, scenarios_of
 
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.views.report import harms_view
 from splitbrain.experiments.views.report.harms_view import harm_list
@@ -41,7 +42,7 @@ def test_a_loss_or_a_failed_check_makes_a_cell_red():
 
 def test_the_list_of_a_run_has_every_period_in_order_of_time():
     design = made([Fault("kill", 12, 14), Fault("cut", 4.5, 6.5)], [failed(12, 14), failed(4.5, 5.5)])
-    listed = harm_list(design.having(grave("lost", count=3)).run, calm=[])
+    listed = harm_list(shown_periods({"": [design.having(grave("lost", count=3)).run]}))
     rows = dict(re.findall('<th scope="row">(.*?)</th>(.*?)</tr>', listed))
     assert [title.partition(":")[0] for title in rows] == ["0-4.5 s", "4.5-6.5 s", "12-14 s", "14-20 s", "at the end"]
     assert "no answers for 1 s (100 failed)" in rows["4.5-6.5 s: cut"]

@@ -2,10 +2,10 @@
 
 from support.command import splitbrain, write
 
+from splitbrain.experiments.pipeline.run_pages import page_of_run
 from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report.load import load
-from splitbrain.experiments.views.report.run_page import Commands, run_page
 
 RUSH = """\
 name: rush
@@ -21,7 +21,7 @@ def test_what_was_sent_again_and_what_waited_is_drawn_from_the_record(tmp_path):
     stored = find_run(tmp_path / "s", "@last")
     with opened(stored) as source:
         found = load(source)
-        page = run_page(source, Commands({}, None)).html()
+        page = page_of_run(source).html()
     metrics, seconds = stored.summary.metrics, found["width"] / 1e9
     assert round(sum(found["retries"]["retries"]) * seconds) == metrics["retries"] > 0
     (line,) = found["queues"].values()
@@ -37,6 +37,6 @@ def test_a_run_without_retries_and_workers_has_no_such_charts(tmp_path):
     splitbrain("run", write(tmp_path, calm), store=tmp_path / "s")
     with opened(find_run(tmp_path / "s", "@last")) as source:
         found = load(source)
-        page = run_page(source, Commands({}, None)).html()
+        page = page_of_run(source).html()
     assert (found["retries"], found["queues"]) == ({}, {})
     assert "<h3>Retries a second" not in page

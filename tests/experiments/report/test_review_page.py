@@ -13,9 +13,11 @@ from support.stores.made_runs import made_run
 
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
+from splitbrain.experiments.pipeline import bundle
+from splitbrain.experiments.pipeline.run_pages import users_of
 from splitbrain.experiments.results.opening import find_group, open_run
 from splitbrain.experiments.results.store.source import opened
-from splitbrain.experiments.views.report import bundle, overlay
+from splitbrain.experiments.views.report import overlay
 from splitbrain.experiments.views.report.breaks import breaks
 from splitbrain.experiments.views.report.meter_lines import meter_lines
 from splitbrain.experiments.views.report.series import Bins
@@ -116,7 +118,7 @@ def test_variants_share_an_axis_and_each_has_its_own_faults_and_marks(store, pag
 def test_the_lines_of_a_run_add_up_to_its_operations(store):
     run = next(run for run in find_group(store, "@last-group") if run.plan.variant == "large")
     with opened(run) as source:
-        lines = overlay.timeline(source, 1_000_000_000)["lines"]
+        lines = overlay.timeline(source, users_of(source), 1_000_000_000)["lines"]
         answered = [was for (was,) in source.rows("answered", "intended_ns < 3e9")]
     unsent = run.summary.metrics.get("unsent", 0)
     assert (sum(lines["answered"]), sum(lines["errors"])) == (answered.count(True), answered.count(False) + unsent)

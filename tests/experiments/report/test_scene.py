@@ -18,6 +18,7 @@ from splitbrain.cluster.journal import Entry, NodeStopped
 from splitbrain.cluster.models.latency import load_profile
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.recording import record
+from splitbrain.experiments.pipeline.run_pages import scene_of
 from splitbrain.experiments.results.opening import find_run, open_run
 from splitbrain.experiments.results.overview.fault_words import fault_title
 from splitbrain.experiments.results.store import load_recording, source
@@ -26,7 +27,7 @@ from splitbrain.experiments.views.report.chronicle import chronicle
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture
 from splitbrain.experiments.views.report.fault_marks import rules
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.report.scene import scene, scene_of
+from splitbrain.experiments.views.report.scene import scene
 
 SECOND = 10**9
 RELEASED = Path(__file__).parents[2] / "released"

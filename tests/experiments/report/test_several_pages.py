@@ -4,6 +4,7 @@ import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.pipeline.run_pages import users_of
 from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import overlay
@@ -88,7 +89,7 @@ def regions(tmp_path_factory):
 @pytest.mark.parametrize("named", [{"region"}, {"function"}, {"region", "function"}])
 def test_the_lines_of_regions_and_functions_add_up_to_the_whole(regions, named):
     with opened(find_group(regions / "runs", "@last")[0]) as source:
-        drawn = overlay.timeline(source, 1_000_000_000)
+        drawn = overlay.timeline(source, users_of(source), 1_000_000_000)
     parts = [part for part in drawn["parts"] if {key for key in ("region", "function") if part[key]} == named]
     assert len(parts) > 1
     for name in ("answered", "errors"):

@@ -8,11 +8,12 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.compare.sides.pairing import by_point
+from splitbrain.experiments.pipeline.side_pages import page_of_sides
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.overview.tradeoff import Point, points_of
 from splitbrain.experiments.views.report import breaks
-from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions
 from splitbrain.experiments.views.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart
 
 QUORUM = """
@@ -41,7 +42,7 @@ def test_a_sweep_over_quorums_shows_latency_against_staleness(swept):
     assert fast["latency_mean_ms"] < fresh["latency_mean_ms"]
     assert document["notes"] == []
     assert re.search(r"mean latency +stale reads\nw=1 .*█\nw=3 .* 0 ?%\n", text)
-    assert TITLE in sides_page(by_point(runs), Drawn(), PageOptions({})).html()
+    assert TITLE in page_of_sides(by_point(runs), Drawn(), PageOptions({})).html()
 
 
 def test_marks_of_a_failed_check_go_on_as_long_as_reads_are_stale(swept):

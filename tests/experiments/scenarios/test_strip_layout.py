@@ -4,6 +4,7 @@ import pytest
 from support.stores.made_harms import grave
 from support.stores.made_periods import cut, failed, scenarios_of, stale
 
+from splitbrain.experiments.pipeline.scenarios import with_strip_series
 from splitbrain.experiments.views.scenarios import lines, strip_layout
 from splitbrain.experiments.views.scenarios.row_strips import RowStrips
 from splitbrain.experiments.views.strips.marks import median_marks
@@ -19,7 +20,7 @@ def outage(seconds, *hits, **fields):
 def _made_strips(monkeypatch):
     """Each cell gets the same strip. The first two rows cover 10 s, and the others 20 s."""
 
-    def row_strips(rows, _steps):
+    def row_strips(rows):
         lengths_ns = [10**10 if index < 2 else 2 * 10**10 for index in range(len(rows))]
         return RowStrips([[STRIP] * len(row.cells) for row in rows], lengths_ns, ["| last fault ends"])
 
@@ -28,7 +29,7 @@ def _made_strips(monkeypatch):
 
 def drawn(failures, width=100):
     harms = scenarios_of(failures)
-    return [line.plain for line in strip_layout.lines_with_strips(harms, width, harms.designs)]
+    return [line.plain for line in strip_layout.lines_with_strips(with_strip_series(harms), width, harms.designs)]
 
 
 def squeezed(texts):
@@ -75,7 +76,7 @@ def test_spare_room_goes_to_the_column_that_needs_it():
 def test_only_a_long_table_gets_strips(failures, has_strips):
     runs = [outage(1 + index / 10, stale(9, 10, "eu", every=2)) for index in range(failures)]
     harms = scenarios_of({f"fault {index}": [run] for index, run in enumerate(runs)})
-    assert any(STRIP in line.plain for line in lines.fitted_lines(harms, 50)) == has_strips
+    assert any(STRIP in line.plain for line in lines.fitted_lines(with_strip_series(harms), 50)) == has_strips
 
 
 def test_a_strip_of_several_seeds_has_their_median_and_hides_no_harm():

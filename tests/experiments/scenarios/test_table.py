@@ -7,6 +7,7 @@ from hypothesis import strategies as st
 from support.stores.made_harms import grave
 from support.stores.made_periods import cut, failed, scenarios_of, stale, taking
 
+from splitbrain.experiments.pipeline.scenarios import with_strip_series
 from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.tables.lines import table_lines
 
@@ -65,7 +66,7 @@ def test_a_harmless_place_is_named():
 
 def test_a_long_table_names_a_harmless_place_once():
     failures = {f"f{seconds}": [{"leader": down(seconds), "follower": cut()}] for seconds in range(1, 14)}
-    _, *rows, harmless = map(str, fitted_lines(scenarios_of(failures), 100))
+    _, *rows, harmless = map(str, fitted_lines(with_strip_series(scenarios_of(failures)), 100))
     assert [row.split()[0] for row in rows] == list(failures)
     assert harmless == f"No harm at follower: {', '.join(failures)}."
 

@@ -13,13 +13,13 @@ from support.command import ended, splitbrain, start, write
 from splitbrain.experiments.compare import compare_sides, tested
 from splitbrain.experiments.compare.sides.pairing import Runs, by_design
 from splitbrain.experiments.define.plan.stored import to_run
+from splitbrain.experiments.pipeline import bundle
 from splitbrain.experiments.results.impact import run_impact
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import cache_files, derived
 from splitbrain.experiments.results.store.cache_files import CACHE, Cached, read_cached, write_cached
 from splitbrain.experiments.results.store.derived import key_of, remembered, remembered_of_runs
 from splitbrain.experiments.text.amounts import size_text
-from splitbrain.experiments.views.report import bundle
 
 TABLE = """\
 name: table

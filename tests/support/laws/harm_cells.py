@@ -3,7 +3,7 @@
 from itertools import pairwise
 from pathlib import Path
 
-from splitbrain.experiments.results.harms.runs import stored_evidence
+from splitbrain.experiments.results.harms.evidence.stored import stored_evidence
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.views.strips.marks import FINE, marks_of
 

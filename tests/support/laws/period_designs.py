@@ -11,11 +11,11 @@ from support.laws.period_screen import Block, Column, blocks_on, captions_in
 from support.laws.periods import WIDE, command, is_true_title, tables, truth_of, untrue_gaps
 from support.laws.stored_files import stored_runs
 
+from splitbrain.experiments.pipeline.scenarios import harm_table, with_strip_series
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.views.scenarios.strip_layout import lines_with_strips
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 CALM = "without a fault"
 
@@ -140,7 +140,8 @@ def _untrue_cells(table, truths, judged):
         for design, cell in zip(table.designs, row.cells, strict=True):
             phrases = [statement.text for statement in cell.statements]
             alone = table._replace(designs=(design,), rows=(row._replace(cells=(cell,)),), usual=None)
-            captions, total = captions_in([line.plain for line in lines_with_strips(alone, WIDE, alone.designs)])
+            lines = lines_with_strips(with_strip_series(alone), WIDE, alone.designs)
+            captions, total = captions_in([line.plain for line in lines])
             oracle = ScenarioCell(*truths[row.names[0]][design], phrases)
             for problem in (*oracle.untrue_phrases(), *oracle.untrue_captions(captions, total)):
                 yield f"{row.title}, {design}: {problem}\n    in `{cell.text}`"

@@ -20,10 +20,10 @@ from support.laws.period_sql import LOAD, MS, SECOND, Gap, Truth, joined, length
 from support.stores.listing import runs
 
 from splitbrain.cluster.sim.simulation import Phase, Simulator
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.periods.run import counted_run
+from splitbrain.experiments.results.periods.reader import counted_run
 from splitbrain.experiments.text.folding import COMMAND
-from splitbrain.experiments.views.periods.table import shown_periods
 
 WIDE = 1_000  # columns, in which no phrase wraps
 WIDTHS = (40, 80, 120)

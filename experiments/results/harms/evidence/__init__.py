@@ -8,6 +8,7 @@ Terms:
 
 evidence.py       its types: the requests, and the facts beside them
 file.py           keeps it in the run's folder
+stored.py         loads it, once for all stages of a command
 classes.py        whether each request failed, was refused, stale, slow or fine
 turns.py          the rows of a run's steps, and their turns
 gather.py         makes the evidence from a recording

@@ -56,6 +56,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     causes: tuple[Cause | None, ...]
     outages: tuple[Outage, ...]
     losses: tuple[Harm, ...] | None  # None: the run's reads don't show whether writes were lost
+    group_outages: tuple[GroupOutage, ...] | None = None  # the times without answers; older files lack them
     idle_spans: dict[str, tuple[Span, ...]] = {}  # by workload, its phases with a rate of 0
     checks_losses: bool = True  # False if clients wrote, but neither final reads nor a check looked for losses
     keeps_last_write: bool = False  # a store settles conflicts by the last write, so it overwrites some
@@ -139,7 +140,10 @@ class Evidence(NamedTuple):
         return [index for index, group in groups if index in sending or group.workload in self.facts.closed_loops]
 
     def outages(self) -> list[GroupOutage]:
+        """The times in which a group got no answer."""
         facts = self.facts
+        if facts.group_outages is not None:
+            return list(facts.group_outages)
         return outages_in(
             self.requests, facts.users, span=facts.span, step_ns=facts.step_ns, closed_loops=facts.closed_loops
         )

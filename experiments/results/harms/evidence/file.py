@@ -31,14 +31,6 @@ def write_evidence(folder: Path, evidence: Evidence) -> None:
     write_atomically(folder / EVIDENCE, packed(evidence))
 
 
-def read_evidence(folder: Path) -> Evidence | None:
-    """None if the folder has no intact file of this version."""
-    try:
-        return unpacked((folder / EVIDENCE).read_bytes())
-    except OSError:
-        return None
-
-
 def packed(evidence: Evidence) -> bytes:
     """The content of the file."""
     stored = _File(VERSION, evidence.facts, np.array(evidence.requests, _COLUMN).tobytes())

@@ -17,13 +17,16 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.measure.checkers.final_reads import final_reads_differ
 from splitbrain.experiments.measure.metrics.user_table import table_of, with_deliveries
+from splitbrain.experiments.measure.metrics.users import totals_of
 from splitbrain.experiments.measure.recording import Recording, of_kinds
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column, RequestColumns, in_columns
 from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.outages import GroupOutage
 from splitbrain.experiments.measure.users.requests import FAILED, Group, Requests
 from splitbrain.experiments.measure.users.table import Table
+from splitbrain.experiments.measure.users.totals import Selection
 from splitbrain.experiments.measure.users.windows import FaultSpan, fault_label, numbered
 from splitbrain.experiments.results.harms.causes.outages import outages_of
 from splitbrain.experiments.results.harms.causes.states import is_ever_impaired
@@ -60,7 +63,18 @@ def evidence_of(plan: Plan, recording: Recording, metrics: Mapping[str, float]) 
         has_whole_table=_is_kept_whole(table),
     )
     evidence = _with_optional_facts(Evidence(facts, requests), plan, recording, metrics)
-    return Evidence(_with_outages_by_step(evidence.facts), evidence.requests)
+    facts = replace(evidence.facts, group_outages=_group_outages(evidence, recording))
+    return Evidence(_with_outages_by_step(facts), evidence.requests)
+
+
+def _group_outages(evidence: Evidence, recording: Recording) -> tuple[GroupOutage, ...]:
+    """The metrics have found them already, but they know nothing of the machine's lag."""
+    if evidence.requests.lag_ns.any():
+        return tuple(evidence.outages())
+    outages = []
+    for group, spans in enumerate(totals_of(recording).outages(Selection(), evidence.facts.span)):
+        outages += [GroupOutage(group, span) for span in spans]
+    return tuple(outages)
 
 
 def _keeps_last_write(recording: Recording) -> bool:

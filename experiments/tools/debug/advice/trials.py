@@ -24,6 +24,7 @@ from splitbrain.experiments.compare.users.measures import (
     STALE,
     TAIL,
 )
+from splitbrain.experiments.pipeline.design_cells import DesignCells
 from splitbrain.experiments.results.harms.cells.design_cell import (
     DesignCell,
     whole,
@@ -36,7 +37,6 @@ from splitbrain.experiments.tools.debug.advice.changes import changes_for
 from splitbrain.experiments.tools.debug.advice.design import Design, Plans
 from splitbrain.experiments.tools.debug.advice.reruns import Reruns
 from splitbrain.experiments.tools.debug.advice.safety import objections
-from splitbrain.experiments.views.scenarios.cells import DesignCells
 from splitbrain.experiments.views.tables.table import HarmCell
 
 SEEDS = 3

@@ -12,6 +12,7 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import short_value, title_of
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.over_seeds import statistic_name
+from splitbrain.experiments.pipeline.run_pages import strips_in, users_of
 from splitbrain.experiments.results.judge.claims import JudgedClaim, Word, combined
 from splitbrain.experiments.results.overview.readings import metric_text
 from splitbrain.experiments.results.store import StoredRun
@@ -193,7 +194,7 @@ def _over_time(chapter: Chapter, runs: Sequence[StoredRun]) -> tuple[list[Sectio
     """The timeline of one run, with its faults and leaders."""
     shown = _example(chapter, runs)
     with opened(shown) as source:
-        section, data = over_time(source)
+        section, data = over_time(source, users_of(source), strips_in(source))
     title = h("div", h("span", f"the run of {shown.plan.title}"), cls="eyebrow")
     return [section._replace(body=h("div", title, section.body))], data
 

@@ -15,7 +15,7 @@ from splitbrain.experiments.results.harms.cells.matching import matched_rows, st
 from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.cells.words import some
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.periods.run import RunReader
+from splitbrain.experiments.results.periods.reader import RunReader
 from splitbrain.experiments.tools.search.counterexample.counts import Counts, Limits, counts_of, slow_limits_ns
 
 Place: TypeAlias = tuple[int, ...]

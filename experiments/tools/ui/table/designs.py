@@ -11,6 +11,7 @@ from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.scenario import PLACE, SCENARIO
+from splitbrain.experiments.pipeline.designs import design_screen
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -24,7 +25,6 @@ from splitbrain.experiments.tools.ui.table.listing import Listing, matching_fold
 from splitbrain.experiments.tools.ui.table.store_names import StoreNames, store_names
 from splitbrain.experiments.views.blocks.arranged import Row as TableRow
 from splitbrain.experiments.views.designs.order import Orders, sorted_table
-from splitbrain.experiments.views.designs.screen import design_screen
 from splitbrain.experiments.views.report.design_headings import direction_of
 from splitbrain.experiments.views.report.design_view import design_view
 from splitbrain.experiments.views.report.markup import Child, Markup, h

@@ -14,6 +14,8 @@ from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.short_names import short_names
+from splitbrain.experiments.pipeline.periods import shown_periods
+from splitbrain.experiments.pipeline.scenarios import harm_table
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.impact.runs import against_calm
@@ -24,9 +26,8 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.rows import Row, variant_key
 from splitbrain.experiments.tools.ui.served import store
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.report.markup import Child, h
-from splitbrain.experiments.views.scenarios.table import harm_table, sampled_text
+from splitbrain.experiments.views.scenarios.table import sampled_text
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmTable
 from splitbrain.experiments.views.tables.worst_cell import worst_cell
 

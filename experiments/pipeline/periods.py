@@ -1,10 +1,10 @@
-"""The periods of some designs in words, which the terminal, Markdown and the page show."""
+"""Counts the periods of some designs, and has them put into words. The terminal, Markdown and the page show these."""
 
 from collections.abc import Mapping, Sequence
 
+from splitbrain.experiments.pipeline.cached_cells import remembered_rows
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.views.periods.at_the_end import checks_row
-from splitbrain.experiments.views.tables.cached_cells import remembered_rows
 from splitbrain.experiments.views.tables.summary import with_summary
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable
 
@@ -20,9 +20,14 @@ def shown_periods(
     """
 
     def counted() -> list[HarmRow]:
-        from splitbrain.experiments.views.periods.rows import period_rows  # lazy: it imports numpy
+        from splitbrain.experiments.results.periods.table import cells_of, period_table  # lazy: they import numpy
+        from splitbrain.experiments.views.periods.rows import period_rows, worded_cells
 
-        return period_rows(designs, calm, with_measures=with_measures)
+        table = period_table(designs, calm)
+        columns = []
+        for column in range(len(designs)):  # only the words are kept, so memory holds the requests of one design
+            columns.append(worded_cells(table, column, cells_of(table.rows, column), with_measures=with_measures))
+        return period_rows(table, columns)
 
     runs_by_design = list(designs.values())
     runs = [run for of_design in runs_by_design for run in of_design]

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.pipeline.ending import ending_of, verdict_document
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.store.errors import is_interrupt
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
-from splitbrain.experiments.views.terminal.ending import ending_of, verdict_document
 from splitbrain.experiments.views.terminal.output import Answer, Case, is_json_output
 
 if TYPE_CHECKING:
@@ -50,9 +50,11 @@ def survival_in(done: Sequence[Finished]) -> Survival | None:
 def table_cases(done: Sequence[Finished]) -> Iterator[Case]:
     """A test case whose output is the table of scenarios, if there is one. The cases of the runs fail."""
     if table := survival_in(done):
-        from splitbrain.experiments.views.scenarios.markdown import group_lines  # lazy: most groups have no scenarios
+        from splitbrain.experiments.pipeline.scenarios import harm_table  # lazy: most groups have no scenarios
+        from splitbrain.experiments.views.scenarios.markdown import group_lines
 
-        yield Case("the table of scenarios", (), output="\n".join([*group_lines(table), *ending_of(done).markdown()]))
+        lines = [*group_lines(table, harm_table(table)), *ending_of(done).markdown()]
+        yield Case("the table of scenarios", (), output="\n".join(lines))
 
 
 def run_document(run: Run) -> dict[str, Any]:

@@ -2,27 +2,21 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from pathlib import Path
 from typing import Any
 
 from splitbrain.experiments.compare.sides.pairing import Runs
-from splitbrain.experiments.compare.users.stored_tables import table_in_evidence
 from splitbrain.experiments.define.plan.plan import matrix_label
-from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.pipeline.run_pages import page_of_run, scene_of, stored_scene, users_of
+from splitbrain.experiments.pipeline.scenario_pages import page_of_scenarios
+from splitbrain.experiments.pipeline.side_pages import page_of_sides
 from splitbrain.experiments.results.store import StoredRun, StoreError
-from splitbrain.experiments.results.store.derived import remembered
 from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.report import overlay
-from splitbrain.experiments.views.report.commands import run_commands
-from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions, sides_page
-from splitbrain.experiments.views.report.harm_strips import users_of
+from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions
 from splitbrain.experiments.views.report.markup import Markup
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.report.run_page import run_page
-from splitbrain.experiments.views.report.scene import scene_of, scene_with, with_picture
-from splitbrain.experiments.views.report.survival_page import survival_page
 from splitbrain.experiments.views.report.tally import failure_examples, has_failed_check, is_ok
 
 MOST_RUNS = 50  # that are drawn over time and get their own page
@@ -31,8 +25,8 @@ MOST_MESSAGES = 160_000  # of those pages together; each takes about 20 bytes
 
 
 def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
-    """`sides_page` with the runs' pages, or `survival_page`. An unreadable run is only counted. Raises DamagedRun."""
-    if survival := survival_page(sides, stored_scene, options, pages={}):
+    """The page of sides with the runs' pages, or of scenarios. An unreadable run is only counted. Raises DamagedRun."""
+    if survival := page_of_scenarios(sides, stored_scene, options, pages={}):
         return survival
     runs = by_interest(sides)
     chosen = runs[:MOST_RUNS]
@@ -44,8 +38,8 @@ def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
     for run in chosen:
         try:
             with opened(run) as source:
-                page = run_page(source, run_commands(source), most_messages=most_messages)
-                timelines[run.origin.run] = overlay.timeline(source, width_ns)
+                page = page_of_run(source, most_messages=most_messages)
+                timelines[run.origin.run] = overlay.timeline(source, users_of(source), width_ns)
                 scenes[run.origin.run] = scene_of(source)
         except DamagedRun:
             raise
@@ -60,20 +54,8 @@ def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
     if has_fewer_messages:
         shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
     addresses = {run: f"#run-{run}" for run in templates}
-    page = sides_page(sides, Drawn(addresses, timelines, scenes, shortened), options)
+    page = page_of_sides(sides, Drawn(addresses, timelines, scenes, shortened), options)
     return page._replace(inner=tuple(templates.values()))
-
-
-def stored_scene(folder: Path) -> dict[str, Any]:
-    """`scene_of` the run in a folder, without its strips. Raises StoreError."""
-    run = open_run(folder)
-
-    def read() -> dict[str, Any]:
-        with opened(run, loads_history=False) as source:
-            return scene_with(source, table_in_evidence(run) or users_of(source))
-
-    # The picture is markup, which a page must not take from a file.
-    return with_picture(remembered([run.path], "scene", dict[str, Any], read), run.plan)
 
 
 def by_interest(sides: Sequence[Runs]) -> list[StoredRun]:
