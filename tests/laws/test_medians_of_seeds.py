@@ -16,13 +16,13 @@ from support.stores.made_harms import on_topic
 from support.stores.step_rows import step_rows
 
 from splitbrain.experiments.compare.designs.values import metric_text
+from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.table import cells_of, period_table
 from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.cells import on_users
-from splitbrain.experiments.views.periods.table import shown_periods
 
 METRICS = ("availability", "latency_p50_ms", "latency_p99_ms")
 FILES = [0, 1, 2, 3, *(pytest.param(number, marks=pytest.mark.long) for number in range(4, 40))]

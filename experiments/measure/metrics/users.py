@@ -11,6 +11,7 @@ from splitbrain.experiments.measure.checkers.checker import SIBLINGS
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
+from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
 from splitbrain.experiments.measure.metrics.operations import IN_PHASES
 from splitbrain.experiments.measure.metrics.phases import measured_phases
 from splitbrain.experiments.measure.metrics.replicas import require_judged_reads
@@ -24,6 +25,7 @@ if TYPE_CHECKING:  # they import numpy
     from splitbrain.experiments.measure.users.totals import Selection, Totals
 
 
+@once_per_history
 def totals_of(run: Recording) -> Totals:
     """What a run's users got. `run` has its final phase, if there was one."""
     from splitbrain.experiments.measure.users.totals import Totals  # lazy: it imports numpy

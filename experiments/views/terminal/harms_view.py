@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Mapping, Sequence
+from typing import NamedTuple
 
 from rich.console import Console
 from rich.text import Text
@@ -11,7 +12,6 @@ from splitbrain.experiments.results.overview.cell import Row as MetricRow
 from splitbrain.experiments.results.overview.results import axes_of
 from splitbrain.experiments.views.overview.heads import first_leaders, head
 from splitbrain.experiments.views.periods.lines import period_lines
-from splitbrain.experiments.views.periods.table import shown_periods
 from splitbrain.experiments.views.tables.layout import text_lines
 from splitbrain.experiments.views.tables.lines import MOST_NAMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
@@ -36,12 +36,10 @@ def whole_width(out: Console) -> int:
     return out.width if out.is_terminal or "COLUMNS" in os.environ else min(out.width, COLUMNS)
 
 
-def print_harms(
-    out: Console, variants: Mapping[str, Sequence[Run]], ending: Ending = NO_ENDING, *, calm: Sequence[Run] = ()
-) -> None:
-    """Print the periods, and the sentences on two designs or the table of more. `calm` is as for `shown_periods`."""
-    periods = PeriodsView(variants, calm).lines(min(out.width, WIDEST), ending=ending)
-    for lines in filter(None, (periods, ending.lines(whole_width(out) if ending.is_table else width_of(out)))):
+def print_harms(out: Console, periods: PeriodsView, ending: Ending = NO_ENDING) -> None:
+    """Print the periods, and the sentences on two designs or the table of more."""
+    table = periods.lines(min(out.width, WIDEST), ending=ending)
+    for lines in filter(None, (table, ending.lines(whole_width(out) if ending.is_table else width_of(out)))):
         print_lines(out, [*lines, ""])
 
 
@@ -51,24 +49,28 @@ def print_metrics_heading(out: Console) -> None:
     print_lines(out, [Text("Raw metrics and checks", "bold"), *lines, ""])
 
 
-class PeriodsView:
+def with_short_names(variants: Mapping[str, Sequence[Run]]) -> tuple[Mapping[str, Sequence[Run]], str]:
+    """Designs with long names go by their settings' values, such as `3/true`. Also returns those settings, if any."""
+    is_long = len(variants) > MOST_SIDE_BY_SIDE and max(map(len, variants)) >= MOST_NAMES
+    if axes := axes_of(variants) if is_long else {}:
+        variants = dict(zip(map("/".join, zip(*axes.values(), strict=True)), variants.values(), strict=True))
+    return variants, "/".join(setting or "variant" for setting in axes)
+
+
+class PeriodsView(NamedTuple):
     """The periods of some designs, which a screen may try in several forms."""
 
-    def __init__(self, variants: Mapping[str, Sequence[Run]], calm: Sequence[Run] = ()) -> None:
-        is_long = len(variants) > MOST_SIDE_BY_SIDE and max(map(len, variants)) >= MOST_NAMES
-        if axes := axes_of(variants) if is_long else {}:
-            variants = dict(zip(map("/".join, zip(*axes.values(), strict=True)), variants.values(), strict=True))
-        self._naming = "/".join(setting or "variant" for setting in axes)  # if the designs' own names are too long
-        self._table = shown_periods(variants, calm=calm)
+    table: HarmTable
+    naming: str  # see `with_short_names`
 
     def lines(self, width: int, metrics: Sequence[MetricRow] = (), *, ending: Ending = NO_ENDING) -> list[Text]:
         """The table, which ends with the rows of some metrics."""
-        checks = self._table.checks and _without_notes(self._table.checks)
+        checks = self.table.checks and _without_notes(self.table.checks)
         more = plain_rows({row.title: [cell.text or "-" for cell in row.cells] for row in metrics})
-        table = ending.with_numbers(self._table._replace(checks=checks, more=more))
+        table = ending.with_numbers(self.table._replace(checks=checks, more=more))
         if not table.all_rows:
             return []
-        naming = [Text(f"by {self._naming}:", "dim")] if self._naming else []
+        naming = [Text(f"by {self.naming}:", "dim")] if self.naming else []
         return [*naming, *period_lines(table, width, _heads(table))]
 
 

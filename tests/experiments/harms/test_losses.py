@@ -21,6 +21,7 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.requests import merged
 from splitbrain.experiments.results.harms.evidence import file as evidence_file
+from splitbrain.experiments.results.harms.evidence import stored as stored_evidence
 from splitbrain.experiments.results.harms.losses.lost_writes import losses_of
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.recorded import recording_of
@@ -236,6 +237,7 @@ def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_releas
         earlier.setattr("splitbrain.experiments.measure.metrics.losses.records.lost_records", lambda _: 0)
         earlier.setattr("splitbrain.experiments.results.impact.run_impact.VERSION", 3)
         earlier.setattr(evidence_file, "VERSION", 4)
+        earlier.setattr(stored_evidence, "_held", stored_evidence._HeldEvidence())  # that release had its own process
         run = stored(tmp_path, TWO_LOSSES)
     assert items_lost(run.stored_summary) == {"message"}
     assert items_lost(open_run(run.path).summary) == {"message", "record"}

@@ -18,7 +18,7 @@ from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Fac
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
 from splitbrain.experiments.results.store.harms import Impact, InjectedStep, SlowAnswers, StepRow
-from splitbrain.experiments.views.scenarios import row_strips
+from splitbrain.experiments.results.survival import strips
 from splitbrain.experiments.views.strips import marks
 from splitbrain.experiments.views.tables.layout import wrapped
 from splitbrain.experiments.views.tables.lines import Footnotes, _column_widths, cell_lines
@@ -92,7 +92,7 @@ def test_each_step_of_a_strip_has_the_mark_of_its_harm():
 def test_a_strip_draws_a_failure_that_was_in_flight_with_its_fault(has_failures, in_flight_due_s):
     own = harm("failed" if has_failures else "stale", row=1, spans_ms=((2_000, 3_000),))
     made = evidence(request(1, 2.5, failed=1), request(3, 7), request(5))
-    drawn = row_strips._drawn_requests(made.requests, RunCell(run(own), (own,)), 2 * S)
+    drawn = strips._drawn_requests(made.requests, RunCell(run(own), (own,)), 2 * S)
     assert (drawn.due_ns / S).tolist() == [in_flight_due_s, 3, 5]
 
 

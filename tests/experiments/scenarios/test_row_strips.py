@@ -6,9 +6,10 @@ from support.stores.made_evidence import Step, impact_of, made, outage
 from support.stores.made_harms import run, under_row
 
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
+from splitbrain.experiments.results.survival.strips import strip_series
 from splitbrain.experiments.views.scenarios.row_strips import row_strips
 from splitbrain.experiments.views.strips.marks import HEAL
-from splitbrain.experiments.views.tables.table import HarmCell, HarmRow
+from splitbrain.experiments.views.tables.table import HarmCell
 
 
 def cells_of(folder, steps, hits):
@@ -23,7 +24,7 @@ def cells_of(folder, steps, hits):
 
 def drawn(*rows):
     """For each row of cells, its seconds and its strips of four marks, with `|` for the heal."""
-    strips = row_strips([HarmRow(("title",), tuple(cells)) for cells in rows], 4)
+    strips = row_strips(strip_series([[cell.design_cell for cell in cells] for cells in rows], 4))
     return [
         (round(length_ns / 1e9, 1), *(strip.replace(HEAL, "|") for strip in marks))
         for length_ns, marks in zip(strips.lengths_ns, strips.marks, strict=True)

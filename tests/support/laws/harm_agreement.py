@@ -11,8 +11,9 @@ from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.intervals import BEFORE_FAULTS
 from splitbrain.experiments.results.periods.latencies import RunLatencies
+from splitbrain.experiments.results.periods.reader import RunReader
 from splitbrain.experiments.results.periods.requests import NO_OUTAGE
-from splitbrain.experiments.results.periods.run import RunPeriod, RunReader
+from splitbrain.experiments.results.periods.run import RunPeriod
 from splitbrain.experiments.results.periods.shares import marked_in
 from splitbrain.experiments.results.periods.unanswered import gaps_in
 from splitbrain.experiments.views.strips.marks import FINE, IDLE, marks_of

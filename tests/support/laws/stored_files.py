@@ -11,11 +11,11 @@ from support.stores.step_rows import step_rows
 
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.pipeline.periods import shown_periods
+from splitbrain.experiments.pipeline.scenarios import harm_table
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
 from splitbrain.experiments.results.survival.builder import survival_of
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 
 class Ran(NamedTuple):

@@ -23,6 +23,8 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.windows import FaultSpan
+from splitbrain.experiments.pipeline.periods import shown_periods
+from splitbrain.experiments.pipeline.scenarios import harm_table
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts, Planned
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
 from splitbrain.experiments.results.harms.runs import Run
@@ -33,8 +35,6 @@ from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE, Cause
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.results.survival import builder
-from splitbrain.experiments.views.periods.table import shown_periods
-from splitbrain.experiments.views.scenarios.table import harm_table
 
 END_S = 20
 USERS = tuple(UserGroup(region, "shop", function) for region in ("eu", "us") for function in ("read", "write"))
