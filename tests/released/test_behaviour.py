@@ -30,8 +30,11 @@ OF_EVERY_HARM = (
     r"|replied|usual_share)\b"
 )
 """The keys of harms that no manual listed. `usual_share` is left out if it is 0."""
-WITHOUT_VALUE = {"new --services": r"\.runs\[\]\.metrics\.writes_lost\b"}
-"""By scenario, the metrics that lost their value: without final reads, a write that a cache lacks is no proven loss."""
+WITHOUT_VALUE = {
+    "new --services": r"\.runs\[\]\.metrics\.writes_lost\b",  # without final reads, a cache may only lag
+    "designs": r"\.harms\[\]\.cause\.(servers|timeout_ms)",  # that cause held for less than two thirds of a harm
+}
+"""By scenario, the keys that still exist, but have no value in its runs."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED

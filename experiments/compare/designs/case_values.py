@@ -9,6 +9,7 @@ from typing import Protocol
 
 from splitbrain.experiments.compare.designs.cases import Case
 from splitbrain.experiments.compare.designs.values import SeedValue, Value, metric_text
+from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound, may_miss_losses
 from splitbrain.experiments.measure.over_seeds import bounded, over_seeds
 from splitbrain.experiments.results.harms.cells import words
@@ -75,6 +76,8 @@ def median_value(seed_values: Sequence[SeedValue], text_of: _Format) -> Value:
 
 def _format_of(name: str) -> _Format:
     """Writes a number in the unit and with the precision of a metric."""
+    if MetricName.parse(name).metric == "failed":  # so that the median of two seeds reads as in the blocks
+        return count_text
     return lambda number, is_bound: bounded(metric_text(name, number), is_bound=is_bound)
 
 

@@ -22,6 +22,7 @@ from splitbrain.experiments.measure.recording.final_phase import before_final_wa
 from splitbrain.experiments.measure.recording.span import Span, measured
 
 if TYPE_CHECKING:  # they import numpy
+    from splitbrain.experiments.measure.users.requests import Group
     from splitbrain.experiments.measure.users.totals import Selection, Totals
 
 
@@ -122,14 +123,22 @@ def _outage_is_bound(sample: Sample) -> int | None:
     return 1 if any(outage.end_ns >= end_ns for outages in _outages(sample) for outage in outages) else None
 
 
+def _groups_of_downtime(sample: Sample) -> list[Group]:
+    """The clients of a closed loop may have spent a function's outage waiting for another function."""
+    table, users = _totals(sample).table, _users(sample)
+    groups = list(table.groups(*users))
+    if users.function and table.closed_loops and any(_outages(sample)):
+        of_same_clients = table.groups(users.region, users.workload)
+        groups += [group for group in of_same_clients if group.workload in table.closed_loops]
+    return groups
+
+
 def _downtime_ms(sample: Sample) -> float | None:
-    table = _totals(sample).table
-    return table.downtime_ms(table.groups(*_users(sample)), sample.phase)
+    return _totals(sample).table.downtime_ms(_groups_of_downtime(sample), sample.phase)
 
 
 def _downtime_is_bound(sample: Sample) -> int | None:
-    table = _totals(sample).table
-    return 1 if table.is_lower_bound(table.groups(*_users(sample)), sample.phase) else None
+    return 1 if _totals(sample).table.is_lower_bound(_groups_of_downtime(sample), sample.phase) else None
 
 
 AVAILABILITY = Metric(
