@@ -13,11 +13,10 @@ from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
 from support.stores.listing import runs
 from support.stores.made_harms import on_topic
-from support.stores.step_rows import step_rows
 
 from splitbrain.experiments.compare.designs.values import metric_text
 from splitbrain.experiments.pipeline.periods import shown_periods
-from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
+from splitbrain.experiments.results.harms.cells.design_cell import DesignCell, whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.periods.cell import cell_of
 from splitbrain.experiments.results.periods.table import cells_of, period_table
@@ -58,8 +57,8 @@ def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
 
     for cell in (cell for row in shown_periods(designs).all_rows for cell in row.cells):
         assert all(statement.text.replace("\xa0", " ") in screen for statement in cell.statements), screen
-    for cell in (cell for row in step_rows(designs) for cell in row.cells):
-        assert_medians_of_harms(cell.design_cell)
+    for design in designs.values():
+        assert_medians_of_harms(whole(design))
     periods = period_table(designs)
     for cell in (cell for column in range(len(designs)) for cell in cells_of(periods.rows[1:], column)):
         if cell.periods:

@@ -8,6 +8,8 @@ from support.laws.harm_losses import FINAL, lost
 from support.laws.periods import true
 from support.laws.stored_files import ran
 
+from splitbrain.experiments.results.store.harms import NO_ROW
+
 GONE_BY_STEP = f"""
     WITH finals AS (SELECT key, try_cast(result AS BIGINT[]) AS elements FROM history r {FINAL} WHERE outcome = 'ok'),
     gone AS (
@@ -46,12 +48,8 @@ def draw_losing_file(seed):
 
 def rows_with_losses(seed, store):
     run = ran(draw_losing_file(seed), store)
-    stated = {}
-    for row in run.step_rows():
-        (cell,) = row.cells
-        if lost_later := cell.design_cell.lost_later.get("write"):
-            (number,) = cell.design_cell.typical.rows
-            stated[run.impact.rows[number - 1].begin_ms] = lost_later.harm.count
+    counts = [count for harm in run.impact.harms if harm.item == "write" for count in harm.acknowledged_by_row]
+    stated = {run.impact.rows[row - 1].begin_ms: items for row, items in counts if row != NO_ROW}
     gone = dict(run.history.rows(GONE_BY_STEP))
     require(sum(gone.values()) == lost(run), f"{lost(run)} are lost, and {gone} are gone", run.file)
     gone.pop(None, None)  # before the first fault

@@ -33,7 +33,7 @@ from splitbrain.experiments.compare.users.measures import (
 from splitbrain.experiments.compare.users.periods import STEADY, WHOLE_RUN
 from splitbrain.experiments.compare.users.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import has_lag_bound, side_texts
-from splitbrain.experiments.results.harms.cells.unanswered import longest_outage
+from splitbrain.experiments.measure.metrics.users import NO_ANSWERS
 from splitbrain.experiments.results.store import StoredRun
 
 ALL_USERS = "all users"
@@ -143,9 +143,9 @@ def _direction_of_throughput(part: Comparison, letter: str) -> str | None:
 
 
 def _outage_ms(runs: Sequence[StoredRun]) -> float:
-    """The median time without answers of the runs whose faults added any; else 0."""
-    outages = (longest_outage(run.summary.impact.harms) for run in runs if run.summary and run.summary.impact)
-    return median([outage.length_ms for outage in outages if outage] or [0])
+    """The median time without answers of the runs that had any; else 0."""
+    lengths_ms = (run.summary.metrics.get(NO_ANSWERS.name) for run in runs if run.summary)
+    return median([length_ms for length_ms in lengths_ms if length_ms] or [0])
 
 
 def _finding(moves: Sequence[_Move], part: Comparison, column: int) -> Finding:

@@ -10,7 +10,7 @@ An outage is measured by the answers of all users who share it, since one group'
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache, cached_property, partial
 from itertools import groupby, pairwise, product
@@ -80,15 +80,23 @@ def outages_in(
 
 
 def _of_workload(workload: _Workload) -> Iterator[GroupOutage]:
-    spans_by_group: dict[int, list[Span]] = {group: [] for group in workload.groups}
+    spans_by_group: dict[int, list[Span]] = {group: [] for group in workload.groups}  # in order, and apart
     arrivals_of = cache(partial(_Arrivals, workload))
     for users, span in _candidates(arrivals_of, _nameable_users(workload.groups)):
         if arrivals_of(users).adds_to(span, spans_by_group):
             for group in users:
-                spans_by_group[group].append(span)
+                known = spans_by_group[group]
+                touched = _touching(known, span)
+                known[touched] = union([*known[touched], span])
     for group, spans in spans_by_group.items():
         for span in _bridged(arrivals_of(frozenset([group])), spans):
             yield GroupOutage(group, span)
+
+
+def _touching(spans: Sequence[Span], span: Span) -> slice:
+    """Those of some spans that overlap or touch another. They are in order, and apart."""
+    first = bisect_left(spans, span.begin_ns, key=lambda other: other.end_ns)
+    return slice(first, bisect_right(spans, span.end_ns, key=lambda other: other.begin_ns))
 
 
 def _candidates(arrivals_of: Callable[[UserSet], _Arrivals], nameable: Sequence[UserSet]) -> Iterator[_Outage]:
@@ -128,13 +136,18 @@ def _split(users: UserSet, name_of: Callable[[int], str]) -> list[UserSet]:
 
 def _users_together(outages: list[_Outage]) -> Iterable[UserSet]:
     """For each outage, all users who had one at about the same time, as two regions of three may."""
-    begins_ns, ends_ns = np.reshape([outage.span for outage in outages], (-1, 2)).T
+    in_order = sorted(outages, key=lambda outage: outage.span)
+    begins_ns = [outage.span.begin_ns for outage in in_order]
     together = []
-    for _, (begin_ns, end_ns) in outages:
-        shared_ns = ends_ns.clip(max=end_ns) - begins_ns.clip(min=begin_ns)
-        alike = np.flatnonzero(shared_ns >= ALIKE * np.maximum(ends_ns - begins_ns, end_ns - begin_ns))
-        together.append(frozenset().union(*(outages[index].users for index in alike)))
+    for _, span in outages:
+        earliest_ns = span.begin_ns - span.length_ns / ALIKE  # one that began earlier is too long, or already over
+        nearby = in_order[bisect_left(begins_ns, earliest_ns) : bisect_right(begins_ns, span.end_ns)]
+        together.append(frozenset().union(*(other.users for other in nearby if _are_alike(span, other.span))))
     return dict.fromkeys(together)
+
+
+def _are_alike(outage: Span, other: Span) -> bool:
+    return clipped(outage, other).length_ns >= ALIKE * max(outage.length_ns, other.length_ns)
 
 
 class _Arrivals:
@@ -183,7 +196,8 @@ class _Arrivals:
 
     def adds_to(self, outage: Span, known: Mapping[int, Sequence[Span]]) -> bool:
         """Whether one of their outages is clearly more than the known ones of their groups."""
-        rest = union(part for group in self._users for part in without(outage, known[group]))
+        nearby = (known[group][_touching(known[group], outage)] for group in self._users)
+        rest = union(part for spans in nearby for part in without(outage, spans))
         rest_ns = length_ns(rest)
         has_many_requests = len(self._users) == 1 and self._requests.due_in(outage).sizes.sum() >= LONG_REQUESTS
         is_all_new = rest == [outage]

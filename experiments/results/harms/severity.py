@@ -6,7 +6,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.results.store.harms import Harm, Kind, SpanMs
+from splitbrain.experiments.results.store.harms import Harm, Kind
 
 GRAVE = ("check", "lost", "doubled")  # worse than any harm to requests
 STALE_WEIGHT = 0.3  # of a stale read, beside a failed request
@@ -38,7 +38,7 @@ def severity(harm: Harm) -> float:
     elif harm.throughput_ops_s is not None or (harm.kind == "slow" and harm.is_total and harm.is_of_closed_loop):
         weight *= SLOW_WEIGHT  # the share is that of the throughput which a closed loop lost
     elif harm.kind == "slow":
-        added_wait_ms = (harm.wait_ms or 0) - (harm.usual_wait_ms or 0)
+        added_wait_ms = max(0.0, (harm.wait_ms or 0) - (harm.usual_wait_ms or 0))
         weight *= SLOW_WEIGHT * min(1.0, added_wait_ms / AS_FAILED_MS)
     return weight * harm.length_ms / 1e3 * harm.traffic_share
 
@@ -51,16 +51,6 @@ def total_severity(harms: Sequence[Harm]) -> float:
     of_rates = sum(severity(harm) for harm in of_closed_loops if harm.throughput_ops_s is not None)
     of_requests = sum(severity(harm) for harm in of_closed_loops if harm.throughput_ops_s is None)
     return of_open_loops + max(of_rates, of_requests)
-
-
-def overlaps(spans_ms: Sequence[SpanMs], others_ms: Sequence[SpanMs]) -> list[SpanMs]:
-    """The times that both lists of spans cover."""
-    overlaps_ms = []
-    for begin_ms, end_ms in spans_ms:
-        for other_begin_ms, other_end_ms in others_ms:
-            if begin_ms < other_end_ms and other_begin_ms < end_ms:
-                overlaps_ms.append((max(begin_ms, other_begin_ms), min(end_ms, other_end_ms)))
-    return overlaps_ms
 
 
 def is_about_as_many(count: int, usual_count: int) -> bool:

@@ -13,11 +13,12 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.impact.stated import Stated, harm_in, with_requests
+from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.periods.latencies import SLOW_MEDIANS
 from splitbrain.experiments.results.periods.marks import Users
 from splitbrain.experiments.results.periods.requests import Requests, concatenated
 from splitbrain.experiments.results.periods.run import Piece, RunPeriod
-from splitbrain.experiments.results.periods.unanswered import lasts_to_end, stated_span
+from splitbrain.experiments.results.periods.unanswered import lasts_to_end
 
 
 class _Outage(NamedTuple):
@@ -25,7 +26,7 @@ class _Outage(NamedTuple):
 
     period: RunPeriod  # the first whose cell states it
     last: Piece
-    span: Span  # as the last such cell states it
+    span: Span  # as in `longest_outage_ms`, unless the first step divides it
 
 
 def outages_stated_in(periods: Sequence[RunPeriod]) -> Iterator[Stated]:
@@ -43,14 +44,21 @@ def outages_stated_in(periods: Sequence[RunPeriod]) -> Iterator[Stated]:
 
 def _outages_in(periods: Sequence[RunPeriod]) -> list[_Outage]:
     """In order of time."""
-    earliest_ns = periods[0].spans[0].begin_ns
+    extent = Span(periods[0].extent.begin_ns, max(period.extent.end_ns for period in periods))
     pieces = [(period, piece) for period in periods for piece in period.stated_pieces]
     by_number: dict[int, _Outage] = {}
     for period, piece in sorted(pieces, key=lambda in_period: in_period[1].span):
-        begin_ns, end_ns = stated_span(piece)
         first_period = by_number[piece.number].period if piece.number in by_number else period
-        by_number[piece.number] = _Outage(first_period, piece, Span(max(begin_ns, earliest_ns), end_ns))
+        by_number[piece.number] = _Outage(first_period, piece, _own_span(piece.whole, extent))
     return list(by_number.values())
+
+
+def _own_span(outage: Span, extent: Span) -> Span:
+    """An outage, without a part beyond the extent of some periods if that is long enough for another cell to state."""
+    is_stated_before = extent.begin_ns - outage.begin_ns >= TOGETHER_NS
+    is_stated_after = outage.end_ns - extent.end_ns >= TOGETHER_NS
+    begin_ns = extent.begin_ns if is_stated_before else outage.begin_ns
+    return Span(begin_ns, extent.end_ns if is_stated_after else outage.end_ns)
 
 
 def _by_period_and_users(outages: Sequence[_Outage]) -> dict[tuple[RunPeriod, Users], list[_Outage]]:

@@ -64,14 +64,14 @@ def harms_of_requests(plan: Plan, evidence: Evidence, usual: Evidence, calm: Evi
 
 
 def _stated_in(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> tuple[list[Stated], _Counts]:
-    """The harms that the cells of some periods state, and their shares that are no higher than usual."""
+    """The harms that the cells of some periods state, and the failed, refused and stale requests that are usual."""
     stated = list(outages_stated_in(periods))
     as_usual: _Counts = Counter()
     for period in periods:
         cell = cell_of([period], is_usual_period=is_usual_period)
         stated += stated_in(cell, is_usual_period=is_usual_period)
         for share in cell.shares:
-            if not share.is_harm:
+            if not share.is_harm and share.kind != "slow":
                 as_usual[share.kind, *_step_of(period)] += share.requests
     return stated, as_usual
 

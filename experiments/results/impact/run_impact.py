@@ -4,7 +4,6 @@ That is the design's *calm run*, which has no faults, or else the run's own time
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import product
 from typing import NamedTuple
 
 import numpy as np
@@ -13,12 +12,11 @@ from msgspec.structs import replace
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.percentiles import weighted_percentile
-from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.severity import is_about_as_many, worst_first
 from splitbrain.experiments.results.periods.requests import STALL_NS, requests_as_due
 from splitbrain.experiments.results.periods.usual import first_answer_ns, undisturbed, with_users_of
-from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, Impact, StepRow
+from splitbrain.experiments.results.store.harms import VERSION, Exit, Harm, Impact
 from splitbrain.experiments.results.store.lag import LagRange
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -65,9 +63,9 @@ def impact_of(plan: Plan, evidence: Evidence, calm: Calm | None = None) -> Impac
 
 
 def _may_have_harm(evidence: Evidence) -> bool:
-    """False if the cell of a run without faults can state no harm, since all got a right answer and none stalled."""
+    """False if the cell of a run without faults can state no harm, since all got a right answer without delay."""
     requests = requests_as_due(evidence).during(evidence.facts.span)
-    if (requests.failed + requests.refused + requests.stale).any():
+    if (requests.failed + requests.refused + requests.stale + requests.late).any():
         return True
     if requests.due.sum() <= 1 and not evidence.facts.closed_loops:  # one answer is its own median, and no outage
         return False
@@ -99,7 +97,7 @@ def _with_facts(impact: Impact, evidence: Evidence, usual: Evidence, calm: Calm 
         outages=facts.outages,
         usual_waits_ms=tuple(_median_waits_ms(usual)),
         usual_throughputs_ops_s=dict(_throughputs_ops_s(usual)),
-        rows=tuple(_step_rows(facts)) if facts.faults else (),
+        rows=tuple(facts.turns.rows()) if facts.faults else (),
         disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
         has_all_writes=facts.losses == (),  # None would mean that the run's reads can't tell
         checks_losses=facts.checks_losses or facts.losses is not None,
@@ -110,21 +108,6 @@ def _with_facts(impact: Impact, evidence: Evidence, usual: Evidence, calm: Calm 
         first_start_losses=facts.first_start_losses,
         version=VERSION,
     )
-
-
-def _step_rows(facts: Facts) -> Iterator[StepRow]:
-    """The rows of the run's table. A row has no requests if all workloads paused while its faults were in force."""
-    workloads = {group.workload for group in facts.users}
-    for number, row in enumerate(facts.turns.rows(), 1):
-        faults = facts.turns.faults_of(number)
-        are_all_idle = all(_is_idle(facts, workload, fault.span) for workload, fault in product(workloads, faults))
-        yield replace(row, has_requests=not workloads or not are_all_idle)
-
-
-def _is_idle(facts: Facts, workload: str, span: Span) -> bool:
-    """Whether a span has a length, and lies within one of a workload's phases without requests."""
-    pauses = facts.idle_spans.get(workload, ())
-    return any(pause.begin_ns <= span.begin_ns < span.end_ns <= pause.end_ns for pause in pauses)
 
 
 def _without_start_outages(evidence: Evidence) -> Evidence:

@@ -20,8 +20,8 @@ from splitbrain.experiments.measure.users.columns import Column, Mask
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
-from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, is_beyond_chance, pooled
-from splitbrain.experiments.results.periods.requests import Requests
+from splitbrain.experiments.results.harms.chance import MANY_TESTS, Tally, dispersion_of, is_beyond_chance
+from splitbrain.experiments.results.periods.requests import Requests, concatenated
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.periods.usual import UsualWait
 from splitbrain.experiments.results.store.lag import LATE_NS, LagRange
@@ -128,27 +128,36 @@ class RunLatencies:
     def _changed_groups(self) -> set[UserGroup]:
         """The groups whose latency changed or has no usual value, in the calls in which those have enough answers."""
         changed = [group for group in self._answers_by_group if self._has_changed(group)]
+        changed = [group for group in changed if not self._is_as_in_calm_run(group)]
         stated: set[UserGroup] = set()
         for groups in calls_of(changed):
             answers = sum(self._answers_by_group[group].due.sum() for group in groups)
-            if answers >= LEAST_CHANGED_ANSWERS and not self._may_be_chance(groups):
+            if answers >= LEAST_CHANGED_ANSWERS and not self._may_be_chance(sorted(groups)):
                 stated.update(groups)
         return stated
 
-    def _may_be_chance(self, groups: Collection[UserGroup]) -> bool:
+    def _may_be_chance(self, groups: Sequence[UserGroup]) -> bool:
         """Whether about as many answers are nearer to the new median as usually are.
 
         If half of the answers take 2 ms and half 4 ms, the median jumps between the two without any cause.
         """
-        tallies, usual_tallies = [], []
-        for group in groups:
-            answers, usual = self._answers_by_group[group], self._usual_waits.get(group)
-            if usual is None:
-                return False
-            p50_ns = answers.wait_ns(50)
-            tallies.append(_nearer_to(p50_ns, answers, than_ns=usual.p50_ns))
-            usual_tallies.append(_nearer_to(p50_ns, usual.answers, than_ns=usual.p50_ns))
-        return not is_beyond_chance(pooled(tallies), pooled(usual_tallies), standard_errors=MANY_TESTS)
+        if not self._usual_waits.keys() >= set(groups):
+            return False
+        p50s_ns = [(self._answers_by_group[group].wait_ns(50), self._usual_waits[group].p50_ns) for group in groups]
+        tally, dispersion = _nearer([self._answers_by_group[group] for group in groups], p50s_ns)
+        usual_tally, usual_dispersion = _nearer([self._usual_waits[group].answers for group in groups], p50s_ns)
+        least_dispersion = min(dispersion, usual_dispersion)  # bursts are chance only if both times have them
+        return not is_beyond_chance(tally, usual_tally, standard_errors=MANY_TESTS, dispersion=least_dispersion)
+
+    def _is_as_in_calm_run(self, group: UserGroup) -> bool:
+        """Whether the calm run has a like median at the same time, as it has if a backlog grows without any fault."""
+        if group not in self._usual_waits:
+            return False
+        usual = self._usual_waits[group].answers
+        at_same_time = usual.where(self.period.covers(usual.due_ns))
+        if at_same_time.due.sum() < LEAST_ANSWERS:
+            return False
+        return not are_apart([answers.wait_ns(50) / MS for answers in (at_same_time, self._answers_by_group[group])])
 
     def _has_changed(self, group: UserGroup) -> bool:
         answers, usual = self._answers_by_group[group], self._usual_waits.get(group)
@@ -170,9 +179,15 @@ def _stated_waits_ns(answers: Requests) -> Column:
     return np.asarray(answers.waits_ns - answers.lag_ns.clip(max=LATE_NS))
 
 
-def _nearer_to(wait_ns: float, answers: Requests, *, than_ns: float) -> Tally:
-    is_nearer = abs(answers.waits_ns - wait_ns) < abs(answers.waits_ns - than_ns)
-    return Tally(int(answers.due[is_nearer].sum()), int(answers.due.sum()))
+def _nearer(by_group: Sequence[Requests], p50s_ns: Sequence[tuple[float, float]]) -> tuple[Tally, float]:
+    """The answers that are nearer to the first of their group's two medians, and the dispersion of their share."""
+    nearer = []
+    for answers, (p50_ns, other_ns) in zip(by_group, p50s_ns, strict=True):
+        nearer.append(answers.due * (abs(answers.waits_ns - p50_ns) < abs(answers.waits_ns - other_ns)))
+    answers = concatenated(by_group)
+    order = answers.due_ns.argsort(kind="stable")
+    hits, totals = np.concatenate(nearer)[order], answers.due[order]
+    return Tally(int(hits.sum()), int(totals.sum())), dispersion_of(hits, totals)
 
 
 def slow_from_ns(p50_ns: float, usual: UsualWait | None) -> float:

@@ -1,22 +1,24 @@
 """The throughput of closed loops in a period. An answer counts when it arrives."""
 
 from collections.abc import Sequence
-from statistics import median
+from math import sqrt
+from statistics import NormalDist, median
 from typing import NamedTuple
 
 import numpy as np
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.experiments.measure.recording.span import Span
-from splitbrain.experiments.measure.users.spans import length_ns
+from splitbrain.experiments.measure.users.spans import length_ns, union
 from splitbrain.experiments.results.harms.cells.medians import is_in_most
-from splitbrain.experiments.results.periods.requests import Arrivals
+from splitbrain.experiments.results.periods.requests import Arrivals, Requests
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 LEAST_CHANGE = 0.1  # a period's throughput is stated if it differs from the usual by this share
 LOW = 0.8  # a slice of a period is low if it has less than this share of the usual throughput
 LEAST_SLICE_NS, LEAST_SLICE_ANSWERS = 250 * MS, 25  # a slice lasts so long, and usually has so many answers
+CHANCE = 0.01  # that a steady throughput passes for a changed one, in all the slices of a period together
 
 
 class Rate(NamedTuple):
@@ -36,6 +38,38 @@ class Throughput(NamedTuple):
 
     mean_ops_s: float
     lowest_ops_s: float  # in any of the equal slices of about a second into which each span is cut
+
+
+class _UsualRate:
+    """What a closed loop gets without faults. It must get some answers then."""
+
+    def __init__(self, period: RunPeriod, users: Sequence[UserGroup]) -> None:
+        requests = period.of(users, period.run.usual.requests)
+        self.ops_s = usual_rate_ops_s(period, users)
+        self._answers = int(requests.answered.sum())
+        self._arrivals = Arrivals(requests.ended_ns, requests.answered)
+        self._dispersion = _dispersion_of_counts(requests)
+
+    def is_as_in_calm_run(self, ops_s: float, spans: Sequence[Span]) -> bool:
+        """Whether the calm run has a like rate at the same time, as it has if the clients turn to other requests."""
+        at_same_time = sum(map(self._arrivals.count_in, spans))
+        return at_same_time > 0 and abs(ops_s - _ops_s(at_same_time, length_ns(spans))) < LEAST_CHANGE * self.ops_s
+
+    def is_within_chance(self, ops_s: float, during_ns: int, *, tests: int = 1) -> bool:
+        """`tests` is the number of times among which that of this rate was chosen."""
+        expected = self.ops_s * during_ns / SECOND
+        standard_error_ops_s = self.ops_s * sqrt(self._dispersion * (1 / expected + 1 / self._answers))
+        return abs(ops_s - self.ops_s) <= NormalDist().inv_cdf(1 - CHANCE / 2 / tests) * standard_error_ops_s
+
+
+def _dispersion_of_counts(requests: Requests) -> float:
+    """The variance of a closed loop's number of answers in some time, divided by its mean.
+
+    By the renewal-reward theorem. It is 0 if all requests take equally long, and 1 if their waits are exponential.
+    """
+    waits_ns, answers = requests.waits_ns.astype(float), int(requests.answered.sum())
+    expected = waits_ns * answers / max(1.0, float(waits_ns @ requests.due))  # the answers that each wait is worth
+    return float((requests.answered / requests.due - expected) ** 2 @ requests.due) / answers
 
 
 def rates_in(periods: Sequence[RunPeriod], *, is_usual_period: bool) -> list[Rate]:
@@ -87,21 +121,25 @@ def _rate(period: RunPeriod, users: Sequence[UserGroup], *, is_usual_period: boo
     if is_usual_period or not period.run.has_usual or not usual_ops_s:
         return whole
 
+    usual = _UsualRate(period, users)
     slice_ns = max(LEAST_SLICE_NS, LEAST_SLICE_ANSWERS * SECOND / usual_ops_s)
-    low_slices = _low_slices(period.spans[0], arrivals, slice_ns=slice_ns, usual_ops_s=usual_ops_s)
+    low_times = _low_times(period.spans[0], arrivals, usual, slice_ns=slice_ns)
     outages = _least_outages(period, users)
     unanswered_ns = length_ns(outages)
     low_by_outages_ns = unanswered_ns + 2 * len(outages) * slice_ns  # each makes the slices at both its ends low too
-    if len(period.spans) == 1 and length_ns(low_slices) > low_by_outages_ns:
-        dip = Span(low_slices[0].begin_ns, low_slices[-1].end_ns)
+    if len(period.spans) == 1 and length_ns(low_times) > low_by_outages_ns:
+        dip = Span(low_times[0].begin_ns, low_times[-1].end_ns)
         dip_ops_s = _ops_s(arrivals.count_in(dip), dip.length_ns)
         beside_dip_ops_s = _ops_s(answers - arrivals.count_in(dip), period.length_ns - dip.length_ns)
-        if dip_ops_s < LOW * beside_dip_ops_s:
+        if dip_ops_s < LOW * beside_dip_ops_s and not usual.is_as_in_calm_run(dip_ops_s, [dip]):
             lasts_to_end = dip.end_ns >= period.run.facts.span.end_ns
             return Rate(whole.workload, dip_ops_s, dip.length_ns / 1e6, lasts_to_end, dip)
     answered_ns = period.length_ns - unanswered_ns
-    change_ops_s = _ops_s(answers, answered_ns) - usual_ops_s
+    answered_ops_s = _ops_s(answers, answered_ns)
+    change_ops_s = answered_ops_s - usual_ops_s
     if abs(change_ops_s) < LEAST_CHANGE * usual_ops_s or answered_ns < slice_ns:
+        return None
+    if usual.is_within_chance(answered_ops_s, answered_ns) or usual.is_as_in_calm_run(answered_ops_s, period.spans):
         return None
     ending = period.run.ending
     ends_low = usual_ops_s - _ops_s(arrivals.count_in(ending), ending.length_ns) >= LEAST_CHANGE * usual_ops_s
@@ -117,13 +155,18 @@ def _ops_s(answers: int | np.int64, during_ns: int) -> float:
     return float(answers * SECOND / during_ns) if during_ns else 0.0
 
 
-def _low_slices(span: Span, arrivals: Arrivals, *, slice_ns: float, usual_ops_s: float) -> list[Span]:
-    """In order of time. A span that is shorter than one slice has none."""
+def _low_times(span: Span, arrivals: Arrivals, usual: _UsualRate, *, slice_ns: float) -> list[Span]:
+    """Each series of low slices that is beyond chance, in order. A span that is shorter than one slice has none."""
     edges_ns = np.linspace(*span, int(span.length_ns / slice_ns) + 1).astype(np.int64)
     if len(edges_ns) < 2:
         return []
-    low = np.flatnonzero(arrivals.counts_between(edges_ns) < LOW * usual_ops_s * np.diff(edges_ns) / SECOND)
-    return [Span(int(edges_ns[index]), int(edges_ns[index + 1])) for index in low]
+    low = np.flatnonzero(arrivals.counts_between(edges_ns) < LOW * usual.ops_s * np.diff(edges_ns) / SECOND)
+    low_times = []
+    for time in union(Span(int(edges_ns[index]), int(edges_ns[index + 1])) for index in low):
+        ops_s = _ops_s(arrivals.count_in(time), time.length_ns)
+        if not usual.is_within_chance(ops_s, time.length_ns, tests=len(edges_ns) - 1):
+            low_times.append(time)
+    return low_times
 
 
 def _least_outages(period: RunPeriod, users: Sequence[UserGroup]) -> list[Span]:

@@ -38,6 +38,7 @@ class Requests(NamedTuple):
     refused: Column
     answered: Column  # the others
     stale: Column  # of the answered ones
+    late: Column  # of the answered ones, those beyond the workload's `late_margin`
     errors: Column  # an index into `Facts.errors`
     causes: Column  # an index into `Facts.causes`
     outages: Column  # the index of the first outage in which it waited, or NO_OUTAGE
@@ -61,10 +62,6 @@ class Requests(NamedTuple):
     @property
     def answers(self) -> Requests:
         return self.where(self.answered > 0)
-
-    @property
-    def mean_wait_ns(self) -> float:
-        return float(np.average(self.waits_ns, weights=self.due.astype(float)))
 
     def least_p50_ns(self) -> float:
         """The median wait without the machine's lag."""
@@ -110,6 +107,7 @@ def requests_as_due(evidence: Evidence) -> Requests:
         refused=classes.refused,
         answered=classes.answered,
         stale=classes.stale,
+        late=np.minimum(columns.late, classes.answered),
         errors=columns.errors,
         causes=columns.causes,
         outages=np.full(len(columns.users), NO_OUTAGE),

@@ -7,6 +7,8 @@ from collections.abc import Callable, Iterator, Sequence
 from statistics import median
 from typing import NamedTuple
 
+import numpy as np
+
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY, REFUSED
@@ -23,7 +25,16 @@ from splitbrain.experiments.results.periods.latencies import (
     calls_of,
     regions_of,
 )
-from splitbrain.experiments.results.periods.marks import Kind, Marked, Users, alike_sets, counted, differ, tally_of
+from splitbrain.experiments.results.periods.marks import (
+    Kind,
+    Marked,
+    Users,
+    alike_sets,
+    are_within_chance,
+    counted,
+    differ,
+    tally_of,
+)
 from splitbrain.experiments.results.periods.requests import Requests
 from splitbrain.experiments.results.periods.run import RunPeriod, users_in
 from splitbrain.experiments.results.store.timeline import UserGroup
@@ -78,22 +89,20 @@ def shares_in(runs: Sequence[RunLatencies], *kinds: Kind, is_usual_period: bool)
         marked = [marked_in(kind, run) for run in runs]
         if not any(in_run.counts.any() for in_run in marked):
             continue
-        is_compared = kind != "slow" and not is_usual_period
-        usual = _usual_marked(kind, periods) if is_compared else []
+        usual = [] if is_usual_period else _usual_marked(kind, periods)
         for users in _user_sets(kind, marked, users_in(periods)):
             share = _share(kind, marked, users)
-            if is_compared:
-                share = _beside_usual(share, marked, usual)
-            elif is_usual_period:
-                share = share._replace(lasts_to_end=False)
-            shares.append(share)
+            if is_usual_period:
+                shares.append(share._replace(lasts_to_end=False))
+            else:
+                shares.append(_beside_usual(share, marked, usual))
     return shares
 
 
 def _beside_usual(share: Share, marked: Sequence[Marked], usual: Sequence[Marked]) -> Share:
     """What is usual goes on to the end of any run, which must not read as a lack of recovery."""
     return share._replace(
-        is_usual=_is_usual(marked, usual, share.users),
+        is_usual=_is_usual(marked, usual, share.users) or _is_as_in_calm_runs(marked, usual, share.users),
         is_below_usual=_is_below(marked, usual, share.users),
         lasts_to_end=share.lasts_to_end and not _is_usual([run.at_end for run in marked], usual, share.users),
     )
@@ -107,11 +116,25 @@ def marked_in(kind: Kind, run: RunLatencies) -> Marked:
 
 
 def _slow(run: RunLatencies) -> Marked:
+    """Late answers count however few or many they are, as in `downtime_ms`. A raised latency has its own already."""
+
     def slow_among(answers: Requests) -> Marked:
         return Marked(run.period, answers, answers.due * run.is_slow(answers))
 
     slow = slow_among(run.answers)
-    return slow.unless_few(slow_among(run.period.run.usual.requests.answers).tally) if slow.counts.any() else slow
+    if slow.counts.any():
+        slow = slow.unless_few(slow_among(run.period.run.usual.requests.answers))
+    late = run.answers.late * ~run.period.run.is_of(run.raised_ms, run.answers.groups)
+    return slow._replace(counts=np.maximum(slow.counts, late))
+
+
+def _usually_late(period: RunPeriod) -> Marked:
+    """The usual answers that took as long as a late one of the period. A calm run has its own limit for late ones."""
+    late = period.requests.where(period.requests.late > 0)
+    limits_ns = np.full(len(period.run.facts.users), np.inf)
+    np.minimum.at(limits_ns, late.groups, late.waits_ns)
+    answers = period.run.usual.requests.answers
+    return Marked(period, answers, answers.due * (answers.waits_ns >= limits_ns[answers.groups]))
 
 
 def _user_sets(kind: Kind, marked: Sequence[Marked], everyone: Sequence[UserGroup]) -> Iterator[Users]:
@@ -135,6 +158,8 @@ def _usual_marked(kind: Kind, periods: Sequence[RunPeriod]) -> list[Marked]:
     """Empty unless every run has a usual time."""
     if not all(period.run.has_usual for period in periods):
         return []
+    if kind == "slow":  # an answer that is slow without being late has exceeded the usual ones already
+        return list(map(_usually_late, periods))
     return [counted(kind, period, period.run.usual.requests) for period in periods]
 
 
@@ -148,13 +173,16 @@ def _is_below(marked: Sequence[Marked], usual: Sequence[Marked], users: Users) -
 
 
 def _is_usual(marked: Sequence[Marked], usual: Sequence[Marked], users: Users) -> bool:
-    tally, usual_tally = tally_of(marked, users), tally_of(usual, users)
-    if not usual_tally.hits or is_beyond_chance(tally, usual_tally):
+    if not tally_of(usual, users).hits or not are_within_chance(marked, usual, users):
         return False
-    return not any(
-        is_beyond_chance(tally_of(marked, region), tally_of(usual, region), standard_errors=MANY_TESTS)
-        for region in regions_of(users).values()
-    )
+    regions = regions_of(users).values()
+    return all(are_within_chance(marked, usual, region, standard_errors=MANY_TESTS) for region in regions)
+
+
+def _is_as_in_calm_runs(marked: Sequence[Marked], usual: Sequence[Marked], users: Users) -> bool:
+    """Whether the calm runs have a like share at the same time, although their whole time has another."""
+    at_same_time = [in_run.where(in_run.period.covers(in_run.requests.due_ns)) for in_run in usual]
+    return tally_of(at_same_time, users).hits >= FEW and _is_usual(marked, at_same_time, users)
 
 
 def _share(kind: Kind, marked: Sequence[Marked], users: Users) -> Share:

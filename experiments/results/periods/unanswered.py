@@ -8,7 +8,6 @@ from collections.abc import Iterable, Mapping, Sequence
 from statistics import median
 from typing import NamedTuple
 
-from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.results.alike import clustered
 from splitbrain.experiments.results.harms.cells.medians import is_in_most, median_count
@@ -136,11 +135,6 @@ def _by_group(pieces: Iterable[Piece]) -> dict[UserGroup, list[Piece]]:
 
 def _began_earlier(piece: Piece) -> bool:
     return piece.span.begin_ns - piece.whole.begin_ns >= TOGETHER_NS
-
-
-def stated_span(piece: Piece) -> Span:
-    """The time that a cell gives an outage, up to the end of this piece of it."""
-    return Span(piece.whole.begin_ns, piece.span.end_ns) if _began_earlier(piece) else piece.span
 
 
 def _goes_on(piece: Piece) -> bool:

@@ -4,6 +4,7 @@ A *step* is one of the chaos schedule, and a *row* has the steps that began toge
 faults: in the *calm run*, which is the same run without them, or else before the first fault.
 """
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -20,7 +21,6 @@ SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the sta
 
 VERSION = 7  # of the rules for harms; a run whose harms they would change is measured again when it is read
 WITH_HIDDEN_LOSSES = 3  # the last in which one loss could hide another
-WITH_TOTAL_OUTAGES = 2  # the first version that has `is_total`
 NO_ROW = 0  # the `row` of what follows no step; others count from 1, in the order of `Impact.rows`
 MOST_STEP_ROWS = 20
 LOAD_CHANGE = "load change"  # the `fault` of a harm that follows a new phase of a workload
@@ -150,7 +150,6 @@ class StepRow(msgspec.Struct, frozen=True, kw_only=True):
     steps: tuple[InjectedStep, ...]
     in_force: tuple[str, ...] = ()  # the keys of the earlier steps that were not yet healed at any of these times
     begin_ms: float  # the first of them
-    has_requests: bool = True  # false: all workloads paused while its faults were in force
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -254,12 +253,21 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     def has_overlapping_steps(self) -> bool:
         """Whether a fault began while another was in force, or while the harm of another lasted."""
         faults = {step.key for row in self.rows for step in row.steps if step.name != LOAD_CHANGE}
+        if len(faults) <= 1:
+            return False
+        numbers, begins_ms = [], []  # of the rows in which a fault began
         for number, row in enumerate(self.rows, 1):
             begun = faults.intersection(step.key for step in row.steps)
-            of_others = (span for harm in self.harms if harm.row not in (NO_ROW, number) for span in harm.spans_ms)
-            is_amid_harm = any(begin_ms < row.begin_ms < end_ms for begin_ms, end_ms in of_others)
-            if begun and len(faults) > 1 and (len(begun) > 1 or faults.intersection(row.in_force) or is_amid_harm):
+            if begun and (len(begun) > 1 or faults.intersection(row.in_force)):
                 return True
+            if begun:
+                numbers.append(number)
+                begins_ms.append(row.begin_ms)
+        for harm in self.harms:
+            for begin_ms, end_ms in harm.spans_ms if harm.row != NO_ROW else ():
+                amid = numbers[bisect_right(begins_ms, begin_ms) : bisect_left(begins_ms, end_ms)]
+                if any(number != harm.row for number in amid):
+                    return True
         return False
 
     @property

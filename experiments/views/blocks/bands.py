@@ -49,7 +49,7 @@ def bands_of(block: Block, width: int) -> list[list[Group]]:
     for group in block.groups:
         for part in _parts_that_fit(group, room):
             # The table of designs keeps the order of its columns, and so do the parts of one group.
-            choices.append(_Choice(_forms(part, room), may_go_back=block.merges_rows and part is group))
+            choices.append(_Choice(part.forms, may_go_back=block.merges_rows and part is group))
 
     def has_room_for_last(band: Sequence[_Choice]) -> bool:
         return not band[-1].narrowest.columns or _fits([choice.narrowest for choice in band], room)
@@ -72,7 +72,7 @@ def _parts_that_fit(group: Group, room: int) -> list[Group]:
 def one_band(block: Block, width: int) -> list[Group]:
     """The groups side by side, for a view that scrolls if even their narrowest forms don't fit."""
     room = width - MOST_NAME_WIDTH
-    (groups,) = _chosen_forms([[_Choice(_forms(group, room)) for group in block.groups]], room)
+    (groups,) = _chosen_forms([[_Choice(group.forms) for group in block.groups]], room)
     return groups
 
 
@@ -90,11 +90,6 @@ def _name_width(block: Block, width: int) -> int:
 def widest_name(name_widths: Sequence[int], *, at_most: int) -> int:
     """The width of a column for the names that are no wider than `at_most`. The others get lines of their own."""
     return max([LEAST_NAME_WIDTH, *(name_width for name_width in name_widths if name_width <= at_most)])
-
-
-def _forms(group: Group, room: int) -> list[Group]:
-    """A group that prefers a further band to being narrowed keeps its widest form, if that fits at all."""
-    return [group] if group.prefers_band and _fits([group], room) else group.forms
 
 
 def _chosen_forms(bands: Sequence[Sequence[_Choice]], room: int) -> list[list[Group]]:

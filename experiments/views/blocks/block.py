@@ -49,8 +49,6 @@ class Group(NamedTuple):
     columns: tuple[Column, ...]
     remarks: tuple[Remark, ...] = ()
     narrower: Group | None = None  # takes its place if the block is too wide
-    prefers_band: bool = False  # whether it keeps its widest form, even if the block then needs a further band
-    is_by_users: bool = False  # whether it gives different users different numbers
 
     @property
     def forms(self) -> list[Group]:

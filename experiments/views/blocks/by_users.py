@@ -72,4 +72,4 @@ def split(
     if user_sets is None:
         user_sets = {short_whom(call, users, noun=""): call for call in calls_of(users)}
     columns = tuple(column_of(designs, user_set, entry_of, head) for head, user_set in user_sets.items())
-    return group._replace(columns=columns, is_by_users=len(columns) > 1)
+    return group._replace(columns=columns)

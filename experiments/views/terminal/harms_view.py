@@ -12,7 +12,6 @@ from splitbrain.experiments.results.overview.cell import Row as MetricRow
 from splitbrain.experiments.results.overview.results import axes_of
 from splitbrain.experiments.views.overview.heads import first_leaders, head
 from splitbrain.experiments.views.periods.lines import period_lines
-from splitbrain.experiments.views.tables.layout import text_lines
 from splitbrain.experiments.views.tables.lines import MOST_NAMES
 from splitbrain.experiments.views.tables.table import HarmCell, HarmRow, HarmTable, plain_rows
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
@@ -20,10 +19,6 @@ from splitbrain.experiments.views.terminal.fitting import COLUMNS, print_lines
 
 MOST_SIDE_BY_SIDE = 2  # designs
 WIDEST = 120  # columns
-RAW_METRICS = (
-    "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the table above: "
-    "a refusal counts as answered, and a latency leaves out the unanswered."
-)
 
 
 def width_of(out: Console) -> int:
@@ -45,8 +40,7 @@ def print_harms(out: Console, periods: PeriodsView, ending: Ending = NO_ENDING) 
 
 def print_metrics_heading(out: Console) -> None:
     """Set the tables of metrics apart from the account of what users got."""
-    lines = text_lines(RAW_METRICS, min(out.width, COLUMNS), "dim", indent="")
-    print_lines(out, [Text("Raw metrics and checks", "bold"), *lines, ""])
+    print_lines(out, [Text("Raw metrics and checks", "bold"), ""])
 
 
 def with_short_names(variants: Mapping[str, Sequence[Run]]) -> tuple[Mapping[str, Sequence[Run]], str]:

@@ -40,10 +40,6 @@ def test_an_optional_group_goes_as_soon_as_another_is_narrowed():
     assert (fitted(31, *groups), fitted(30, *groups), fitted(25, *groups)) == ([[20, 3]], [[20]], [[5]])
 
 
-def test_a_group_may_prefer_a_further_band_to_being_narrowed():
-    assert fitted(30, group("a", 10), group("b", 20, 6)._replace(prefers_band=True)) == [[10], [20]]
-
-
 @pytest.mark.parametrize(("alike", "last_name"), [(10, "the other 10"), (9, "design 9")])
 def test_many_equal_rows_become_the_others(alike, last_name):
     entries = [Entry("1")] * alike + [Entry("2")]

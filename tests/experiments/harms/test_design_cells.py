@@ -2,22 +2,16 @@
 
 import pytest
 from msgspec.structs import replace
-from support.stores.made_harms import failover, grave, harm, on_topic, result, run, under_row
+from support.stores.made_harms import failover, grave, harm, on_topic, result, run
 
 from splitbrain.experiments.results.harms.cells import design_cell
 from splitbrain.experiments.results.harms.cells.design_cell import whole
-from splitbrain.experiments.results.store.harms import (
-    NO_ROW,
-    Exit,
-    InjectedStep,
-    RowCount,
-    StepRow,
-)
+from splitbrain.experiments.results.store.harms import Exit, InjectedStep, StepRow
 
 ROWS = tuple(StepRow(steps=(InjectedStep(name, name),), begin_ms=5_000) for name in ("kill", "pause"))
 AT_START, USUAL, USUAL_LOSS = harm(count=1), harm(count=2), grave("lost", count=3)
 IN_FIRST, IN_SECOND, IN_NONE = harm(count=4, row=1), harm(count=5, row=2), harm(count=6)
-LOSS = grave("lost", count=7, row=1, acknowledged_by_row=(RowCount(1, 2), RowCount(2, 4)))
+LOSS = grave("lost", count=7, row=1)
 FULL = run(
     IN_FIRST,
     IN_SECOND,
@@ -55,21 +49,9 @@ def test_each_kind_of_row_covers_its_part(select, harms, outages_s, exited, is_u
     assert cell.is_usual == is_usual
 
 
-def test_a_row_has_what_began_in_it():
-    first, second = under_row(1, FULL).typical, under_row(2, FULL).typical
-    assert (first.harms, second.harms) == ((IN_FIRST,), (IN_SECOND,))
-    assert (first.step_rows, second.step_rows) == ([ROWS[0]], [ROWS[1]])
-    assert under_row(NO_ROW, FULL).typical.rows == ()
-
-
 def test_all_steps_together_have_every_row():
     part = whole([FULL]).typical
     assert (part.rows, part.step_count, part.outage_ms) == ((1, 2), 2, 3_000)
-
-
-def test_the_part_of_a_loss_in_a_row_is_a_bound_if_some_of_it_has_no_time():
-    (loss,) = under_row(2, FULL).typical.lost_later
-    assert (loss.count, loss.is_lower_bound) == (4, True)
 
 
 @pytest.mark.parametrize(("lengths_s", "typical_s"), [((3, 9, 1, 5, 8), 5), ((9, 1), 9)])

@@ -289,6 +289,5 @@ def test_a_calm_run_has_no_harm_of_deliveries(tmp_path, settle):
 def test_a_backlog_is_late_but_neither_failed_nor_lost(tmp_path):
     run = stored(tmp_path, QUEUE.replace("work: 1ms", "work: 150ms"))
     assert run.summary.metrics["undelivered_messages"]
-    assert "failed" not in {harm.kind for harm in delivery_harms(run)}
-    assert max(wait_ms for group, wait_ms in run.summary.impact.usual_waits_ms if group.function == DELIVERY) > 1_000
+    assert {harm.kind for harm in delivery_harms(run)} == {"slow"}
     assert losses(run) is None

@@ -2,6 +2,7 @@
 
 import json
 
+import pytest
 from support.command import splitbrain, write
 
 EXPERIMENT = {
@@ -21,5 +22,6 @@ def test_a_failover_elsewhere_does_not_split_the_outage(tmp_path):
     for run, failed in zip(result.document["runs"], (40, 44, 33, 44), strict=True):
         outages = [harm for harm in run["harms"] if harm.get("is_total")]
         (outage,) = (harm for harm in outages if any(region == "eu-west-1" for region, *_ in harm["users"]))
-        assert 1950 < outage["length_ms"] < 2500
+        assert 2000 < outage["length_ms"] < 2500
+        assert outage["length_ms"] == pytest.approx(run["metrics"]["longest_outage_ms[region=eu-west-1]"])
         assert outage["count"] == failed

@@ -1,14 +1,25 @@
 """Which steps share a row, how rows are titled, and how those of different schedules are matched."""
 
+from typing import NamedTuple
+
 import pytest
-from support.stores.made_harms import on_topic
-from support.stores.step_rows import step_rows
 
 import splitbrain
-from splitbrain.experiments.results.harms.cells.unanswered import longest_outage_of_run
+from splitbrain.experiments.results.harms.cells.matching import Match, matched_rows
+from splitbrain.experiments.results.harms.cells.step_titles import titles_of
 from splitbrain.experiments.results.harms.runs import Run
 
 FILE = {"name": "steps", "system": "dynamo", "cluster": {"nodes": 5}, "workload": {"register": {"rate": "10/s"}}}
+
+
+class Row(NamedTuple):
+    title: str
+    match: Match
+
+    @property
+    def harms(self):
+        """Those of the first run."""
+        return [harm for harm in self.match[0].run.impact.harms if harm.row == self.match[0].number]
 
 
 def step(fault, nodes, at_s, length="500ms"):
@@ -18,11 +29,12 @@ def step(fault, nodes, at_s, length="500ms"):
 @pytest.fixture
 def rows_of(tmp_path):
     def rows(*schedules, **settings):
-        designs = {}
-        for index, chaos in enumerate(schedules):
-            runs = splitbrain.run(FILE | {"duration": "6s", "chaos": chaos} | settings, store=tmp_path, jobs=1).runs
-            designs[str(index)] = [Run(run.stored.plan, run.stored.summary) for run in runs]
-        return step_rows(designs)
+        runs = []
+        for chaos in schedules:
+            result = splitbrain.run(FILE | {"duration": "6s", "chaos": chaos} | settings, store=tmp_path, jobs=1)
+            runs += [Run(run.stored.plan, run.stored.summary) for run in result.runs]
+        matches = matched_rows(runs)
+        return list(map(Row, titles_of(matches), matches, strict=True))
 
     return rows
 
@@ -59,10 +71,7 @@ def test_a_name_does_not_replace_what_a_step_did(rows_of):
 
 def test_a_side_that_lacks_a_step_is_matched_by_the_others(rows_of):
     rows = rows_of([step("kill", "n1", 2), step("kill", "n2", 4)], [step("kill", "n2", 4)])
-    assert [(row.title, row.cells[1].design_cell.lacks_step) for row in rows] == [
-        ("n1 killed", True),
-        ("n2 killed", False),
-    ]
+    assert [(row.title, sorted(row.match)) for row in rows] == [("n1 killed", [0]), ("n2 killed", [0, 1])]
 
 
 def test_different_faults_at_one_time_stand_side_by_side(rows_of):
@@ -76,9 +85,10 @@ def test_a_closed_loop_has_its_outage_and_all_its_lost_throughput(rows_of):
     workload = {"register": {"clients": 3, "timeout": "4s", "routing": {"choose": "session"}}}
     chaos = [{"together": [{"pause": "n1", "for": "4s"}, {"pause": "n2", "for": "1500ms"}], "at": "2s"}]
     (row,) = rows_of(chaos, cluster=cluster, workload=workload, duration="9s", max_affected="all")
-    result = row.cells[0].design_cell
-    assert on_topic(result, "outage").harm.length_ms == pytest.approx(1_500, abs=200)
-    assert on_topic(result, "slow").harm.length_ms == pytest.approx(2_500, abs=200)  # the rest of the 4 s
+    (outage,) = (harm for harm in row.harms if harm.is_total)
+    (rate,) = (harm for harm in row.harms if harm.throughput_ops_s is not None)
+    assert outage.length_ms == pytest.approx(1_500, abs=200)
+    assert rate.length_ms == pytest.approx(2_500, abs=200)  # the rest of the 4 s
 
 
 def test_steps_are_matched_whatever_their_order_in_the_file(rows_of):
@@ -99,14 +109,16 @@ def test_repeating_steps_that_sometimes_coincide_have_one_row(rows_of):
 def test_the_later_rounds_of_a_restart_loop_stay_in_its_row(rows_of):
     loop = step("restart_loop", {"nodes": "all", "down": "1s", "up": "2s"}, 2, "9s")
     _, later = rows_of([loop, step("clock_jump", {"nodes": "n1", "by": "1us"}, 4)], duration="12s", max_affected="all")
-    assert not later.cells[0].design_cell.topics
+    assert not later.harms
 
 
 def test_the_time_without_answers_of_a_run_does_not_depend_on_how_its_steps_are_written(rows_of):
     apart = [step("pause", "all", at_s, "1s") for at_s in (2, 4)]
     first, _ = rows_of(apart, [{"every": "2s", "for": "1s", "pause": "all"}], max_affected="all")
-    lengths_ms = [longest_outage_of_run(cell.design_cell.typical.impact).length_ms for cell in first.cells]
-    assert lengths_ms[0] == lengths_ms[1] == pytest.approx(2_000, rel=0.2)
+    impacts = [run_row.run.impact for run_row in first.match.values()]
+    lengths_ms = [sum(harm.length_ms for harm in impact.harms if harm.is_total) for impact in impacts]
+    assert lengths_ms[0] == pytest.approx(lengths_ms[1])
+    assert lengths_ms[0] == pytest.approx(2_000, rel=0.2)
 
 
 def test_a_time_without_requests_does_not_join_two_outages(rows_of):
@@ -116,7 +128,7 @@ def test_a_time_without_requests_does_not_join_two_outages(rows_of):
         {"phases": phases, "timeout": "300ms"},
     )
     first, *_ = rows_of(chaos, workload={"register": workload}, duration="12s", max_affected="all")
-    assert on_topic(first.cells[0].design_cell, "outage").harm.length_ms < 2_000
+    assert max(harm.length_ms for harm in first.harms if harm.is_total) < 2_000
 
 
 def test_a_harm_that_follows_one_heal_and_ends_with_another_belongs_to_the_fault_in_force(rows_of):
@@ -124,6 +136,8 @@ def test_a_harm_that_follows_one_heal_and_ends_with_another_belongs_to_the_fault
     keys = {"cluster": {"nodes": 6}, "system": {"dynamo": {"like": "cassandra"}}, "workload": workload}
     keys |= {"duration": "14s", "warm_up": "2s", "max_affected": "all"}
     wipe, pause = step("wipe", "n2", 4, "4s"), step("pause", "n5", 7, "3s")
-    assert [on_topic(row.cells[0].design_cell, "slow") is None for row in rows_of([wipe], **keys)] == [True]
-    rows = rows_of([wipe, pause], **keys)
-    assert [on_topic(row.cells[0].design_cell, "slow") is None for row in rows] == [True, False]
+
+    def slow_rows(*chaos):
+        return [any(harm.kind == "slow" for harm in row.harms) for row in rows_of(list(chaos), **keys)]
+
+    assert (slow_rows(wipe), slow_rows(wipe, pause)) == ([False], [False, True])

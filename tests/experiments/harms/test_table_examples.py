@@ -84,8 +84,7 @@ def test_each_step_of_a_strip_has_the_mark_of_its_harm():
         request(5, count=4, late=1, stale=2),
         request(7, failed=1),
     )
-    impact = Impact(slow_answers=(SlowAnswers(0, 4 * S, 5 * S, first_ended_ns=0, least_wait_ns=0),))
-    assert marks.marks_of(series_in(made, impact, 8), impact) == ("·▂sS~s █", {marks.FAILED})
+    assert marks.marks_of(series_in(made, Impact(), 8), Impact()) == ("·▂sS~s █", {marks.FAILED})
 
 
 @pytest.mark.parametrize(("has_failures", "in_flight_due_s"), [(True, 2), (False, 1)])

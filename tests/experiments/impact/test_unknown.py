@@ -50,9 +50,3 @@ def test_an_outage_of_half_a_second_needs_three_requests_to_be_harmless(sent, le
 @pytest.mark.parametrize("heal_s", [5, 30])
 def test_without_usual_requests_the_harm_is_unknown(heal_s):
     assert [found.is_unknown for found in impact_of(made([Step(0, heal_s)], [])).harms] == [True]
-
-
-@pytest.mark.parametrize(("idle_s", "has_requests"), [((4, 9), False), ((6, 9), True), ((4, 7), True)])
-def test_a_row_has_no_requests_if_the_workload_pauses_for_all_of_its_fault(idle_s, has_requests):
-    evidence = made([Step(5, 8)], [], idle_spans={"shop": (span(*idle_s),)})
-    assert [row.has_requests for row in impact_of(evidence).rows] == [has_requests]

@@ -30,7 +30,7 @@ def usual_due_s(evidence, users):
         pytest.param([], [], (5, 29.96), id="no fault"),
         pytest.param([Step(20)], [], (5, 19.96), id="a late fault"),
         pytest.param([Step(6)], [], (3, 5.96), id="an early fault"),
-        pytest.param([Step(6)], [slow(3, 4, every=1)], (4, 5.96), id="late answers"),
+        pytest.param([Step(6)], [slow(3, 4, 1.5, every=1)], (4, 5.96), id="late answers"),
         pytest.param([Step(6)], [Hit(5, 6, "stale", users=EU)], (5, 5.96), id="stale reads"),
         pytest.param([Step(6)], [Hit(5, 6, "stale", users=US)], (3, 5.96), id="stale reads of others"),
         pytest.param([Step(6)], [slow(5.6, 6, 1, every=1)], (3, 5.56), id="in flight at the fault"),

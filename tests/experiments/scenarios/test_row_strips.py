@@ -3,8 +3,9 @@
 import pytest
 from msgspec.structs import replace
 from support.stores.made_evidence import Step, impact_of, made, outage
-from support.stores.made_harms import run, under_row
+from support.stores.made_harms import run
 
+from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.evidence.file import write_evidence
 from splitbrain.experiments.results.survival.strips import strip_series
 from splitbrain.experiments.views.scenarios.row_strips import row_strips
@@ -12,14 +13,14 @@ from splitbrain.experiments.views.strips.marks import HEAL
 from splitbrain.experiments.views.tables.table import HarmCell
 
 
-def cells_of(folder, steps, hits):
-    """A cell for each step of a run that is stored in the folder."""
+def cell_of(folder, steps, hits):
+    """The cell of a run that is stored in the folder."""
     evidence = made(steps, hits)
     folder.mkdir(exist_ok=True)
     write_evidence(folder, evidence)
     empty = run()
     stored = empty._replace(summary=replace(empty.summary, dir=str(folder), impact=impact_of(evidence)))
-    return [HarmCell((), under_row(row + 1, stored)) for row in range(len(steps))]
+    return HarmCell((), whole([stored]))
 
 
 def drawn(*rows):
@@ -41,16 +42,11 @@ def drawn(*rows):
     ],
 )
 def test_a_strip_begins_with_its_fault_and_holds_the_heal_and_the_harm(tmp_path, step, hit, expected):
-    assert drawn(cells_of(tmp_path, [step], [hit])) == [expected]
+    assert drawn([cell_of(tmp_path, [step], [hit])]) == [expected]
 
 
 @pytest.mark.parametrize(("second", "lengths_s"), [(Step(15, 20), [5, 5]), (Step(15, 25), [3, 10])])
 def test_rows_share_a_scale_unless_it_grows_too_much(tmp_path, second, lengths_s):
-    cells = cells_of(tmp_path, [Step(5, 7), second], [outage(5, 8), outage(second.begin_s, second.begin_s + 1)])
-    assert [length_s for length_s, _ in drawn(*([cell] for cell in cells))] == lengths_s
-
-
-def test_the_design_with_the_longest_harm_sets_the_scale_and_one_that_did_not_run_has_no_strip(tmp_path):
-    (short,) = cells_of(tmp_path / "short", [Step(5, 7)], [outage(5, 6)])
-    (long,) = cells_of(tmp_path / "long", [Step(5, 11)], [outage(5, 13)])
-    assert drawn([short, long, HarmCell(())]) == [(8, "▄|···", "███|█", "")]
+    first_cell = cell_of(tmp_path / "first", [Step(5, 7)], [outage(5, 8)])
+    second_cell = cell_of(tmp_path / "second", [second], [outage(second.begin_s, second.begin_s + 1)])
+    assert [length_s for length_s, _ in drawn([first_cell], [second_cell])] == lengths_s

@@ -18,7 +18,7 @@ from splitbrain.experiments.results.periods.shares import marked_in
 from splitbrain.experiments.results.periods.unanswered import gaps_in
 from splitbrain.experiments.views.strips.marks import FINE, IDLE, marks_of
 
-SLIVER_MS = 150  # an outage may reach so far into the period before it; only a later cell adds that to its length
+SLIVER_MS = 150  # an outage may reach so far into each period beside its own, whose cell does not state it
 STEPS = 50
 
 
@@ -85,8 +85,19 @@ def unlike_outages(run, counted, cells):
         of_group = [harm for harm in outages if group in harm.users]
         stated_ms = sum(gaps[group].length_ms for gaps in gaps_by_cell if group in gaps)
         excess_ms = sum(harm.length_ms for harm in of_group) - stated_ms
-        if not -1e-3 <= excess_ms <= SLIVER_MS * sum(harm.bursts for harm in of_group):
+        if not -1e-3 <= excess_ms <= 2 * SLIVER_MS * sum(harm.bursts for harm in of_group):
             yield f"{group} has no answers for {stated_ms} ms in its cells, and the harms {of_group}"
+
+
+def unlike_metrics(run, counted):
+    """Each span of an outage's harm is one of the outages that the metrics count, unless the first step divides it."""
+    first_step_ms = run.impact.disturbed_from_ms
+    for harm in (harm for harm in harms_of_requests(run) if harm.is_total):
+        for group in map(counted.facts.users.index, harm.users):
+            own_ms = {outage.span.in_ms for outage in counted.all_outages if outage.group == group}
+            own_ms |= {(first_step_ms, end) for begin, end in own_ms if begin <= first_step_ms - SLIVER_MS}
+            if not own_ms.issuperset(harm.spans_ms):
+                yield f"{harm} has other spans than the outages {own_ms}"
 
 
 def _slow_in(cell):
@@ -110,6 +121,8 @@ def unlike_strips(run, counted, cells):
             stated.update(zip(fresh.groups.tolist(), fresh.due_ns.tolist(), fresh.waits_ns.tolist(), strict=True))
     slow = requests.where(classes.slow > 0)
     marked = set(zip(slow.users.tolist(), slow.due_ns.tolist(), slow.waits_ns.tolist(), strict=True))
+    if ((requests.late > 0) & (classes.fine > 0)).any():
+        yield "late answers are drawn as fine"
     if stated - marked:
         yield f"{len(stated - marked)} slow answers are drawn as fine"
     # Of two requests that are in flight as a period begins, the later may count before it, and the earlier in it.
@@ -130,5 +143,6 @@ def unlike_strips(run, counted, cells):
 def disagreements(run):
     counted, cells = cells_under_steps(run)
     yield from unlike_shares(run, cells)
+    yield from unlike_metrics(run, counted)
     for law in (unlike_rates, unlike_outages, unlike_strips):
         yield from law(run, counted, cells)

@@ -3,6 +3,7 @@
 Rows go by time. So a harm that goes on can hide what a step did, and its rows are then not judged by their counts.
 """
 
+from support.laws.harm_agreement import cells_under_steps, harms_of_requests
 from support.laws.harm_counts import is_of_deliveries
 
 CLEARLY, BY_CHANCE = 2, 15  # a factor, and a number of requests
@@ -38,14 +39,16 @@ def _hides_later_step(run):
 
 def misattributed(run, other, added):
     """Yields the problems with the two rows of a run. The other lacks the second step, which added some harms."""
-    first, second = (row.cells[0] for row in run.step_rows())
-    if added and all("no harm" in row.cells[0].text for row in run.table().rows[1:]):
-        yield f"the step adds {added}, and all periods say `no harm`"
+    _, (begin_ms, end_ms) = run.history.faults_ms
+    _, cells = cells_under_steps(run)
+    under_second = [cell for cell in cells if begin_ms <= cell.periods[0].extent.begin_ns / 1e6 < end_ms]
+    if added and all(cell.is_as_usual for cell in under_second):
+        yield f"the step adds {added}, and its periods say `no harm`"
     if _hides_later_step(run):
         return
-    if added and not second.design_cell.topics:
+    if added and not any(harm.row == 2 for harm in harms_of_requests(run)):
         yield f"the step adds {added}, and its row has no harm of its own"
-    harms = [harm for harm in first.design_cell.typical.harms if not is_of_deliveries(harm)]
+    harms = [harm for harm in harms_of_requests(run) if harm.row == 1 and not is_of_deliveries(harm)]
     failed = sum(harm.count for harm in harms if harm.slot == "failed")
     ((failed_without,),) = other.history.rows(FAILED, begin=0, end=other.history.end_ms)
     if failed >= CLEARLY * failed_without + BY_CHANCE or (failed and not failed_without and "failed" in added):

@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from support.laws.harm_files import NEW_PHASE_S
 from support.laws.history_sql import History
 from support.stores.listing import runs
-from support.stores.step_rows import step_rows
 
 import splitbrain
 from splitbrain.experiments.define.plan.scenarios import scenario_of
@@ -48,10 +47,6 @@ class Ran(NamedTuple):
         if self.calm:
             return harm_table(survival_of([Run(run.plan, run.summary) for run in (self.calm, self)]))
         return shown_periods({"drawn": [Run(self.plan, self.summary)]})
-
-    def step_rows(self):
-        """A cell's `design_cell` has the harms that are blamed on its step."""
-        return step_rows({"drawn": [Run(self.plan, self.summary)]})
 
     def usual_waits_ms(self):
         usual = self.calm or self

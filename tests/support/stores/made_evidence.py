@@ -20,6 +20,7 @@ EU, US, BOTH = frozenset({0}), frozenset({1}), frozenset({0, 1})
 USERS = (UserGroup("eu", "shop", "read"), UserGroup("us", "shop", "read"))
 ERRORS = ("", "unavailable", "connection-reset", "timed-out")
 END_S = 30
+LATE_FROM_S = 1.01  # the usual wait and the default `late_margin`
 CLOSED = {"closed_loops": frozenset({"shop"})}
 
 
@@ -81,8 +82,10 @@ def made(steps, hits, **facts):
         if hit.slot == "failed":
             requests.answered[harmed] = 0
             requests.errors[harmed] = ERRORS.index(hit.error)
+        elif hit.slot == "stale":
+            requests.stale[harmed] = 1
         else:
-            (requests.late if hit.slot == "slow" else requests.stale)[harmed] = 1
+            requests.late[harmed] = hit.wait_s > LATE_FROM_S
 
     faults, planned = [], {}
     for name, step in zip("ABCD", steps, strict=False):
@@ -101,7 +104,7 @@ def without_requests(evidence, begin_s, end_s):
 def with_lag(evidence, lag_s):
     """Each request that was hit has so much of the machine's lag."""
     requests = evidence.requests
-    is_hit = (requests.answered == 0) | (requests.late > 0) | (requests.stale > 0)
+    is_hit = (requests.answered == 0) | (requests.waits_ns > ns(0.01)) | (requests.stale > 0)
     return evidence._replace(requests=requests._replace(lag_ns=is_hit * ns(lag_s)))
 
 

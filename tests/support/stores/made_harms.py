@@ -3,8 +3,7 @@
 from itertools import count, product
 from types import SimpleNamespace
 
-from splitbrain.experiments.results.harms.cells.design_cell import under_step, whole
-from splitbrain.experiments.results.harms.cells.matching import RunRow
+from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store import Summary
 from splitbrain.experiments.results.store.harms import Harm, Impact, Outage
@@ -55,13 +54,6 @@ def run(*parts, wait_ms=2.0, **more):
 
 def result(*parts):
     return whole([run(*parts)])
-
-
-def under_row(row, *runs):
-    """The cell of a design whose runs all have a step in the row of that number."""
-    match = {index: RunRow(one, row, None, [], {}) for index, one in enumerate(runs)}
-    (cell,) = under_step(match, [runs])
-    return cell
 
 
 def on_topic(cell, topic):

@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 import numpy as np
 from msgspec.structs import replace
-from support.stores.made_evidence import ns, plan_with, span
+from support.stores.made_evidence import LATE_FROM_S, ns, plan_with, span
 
 from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.define.scenario import ScenarioPlan
@@ -120,6 +120,7 @@ def _apply(hit, requests, chosen):
     requests.sizes[chosen] = not hit.is_unsent
     requests.answered[chosen] = hit.slot != "failed"
     requests.stale[chosen] = hit.slot == "stale"
+    requests.late[chosen] = requests.answered[chosen] * (requests.waits_ns[chosen] > ns(LATE_FROM_S))
     requests.causes[chosen] = hit.is_saturated
     if hit.slot == "failed":
         requests.errors[chosen] = ERRORS.index(hit.error) if hit.error else 1 + requests.users[chosen] % 2

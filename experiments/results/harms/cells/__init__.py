@@ -12,7 +12,6 @@ The numbers
   run_cell.py        what a cell covers of one run, sorted into topics
   design_cell.py     a cell over all runs of a design
   medians.py         each of its counts is a median
-  unanswered.py      a run's times without answers, as one length
   loss_proof.py      what its runs prove about lost writes
 
 The words

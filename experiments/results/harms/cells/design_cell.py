@@ -7,21 +7,13 @@ failed requests or the lost writes. The functions at the end make the cell of ea
 from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import count
-from typing import TYPE_CHECKING
-
-from msgspec.structs import replace
 
 from splitbrain.experiments.results.harms.cells import words
 from splitbrain.experiments.results.harms.cells.medians import TopicHarms
 from splitbrain.experiments.results.harms.cells.run_cell import RunCell, RunTopic, topics_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.harms.severity import GRAVE, is_grave, severity
-from splitbrain.experiments.results.store.harms import NO_ROW, Exit, Harm, Topic
-
-if TYPE_CHECKING:
-    from splitbrain.experiments.results.harms.cells.matching import Match, RunRow
-
+from splitbrain.experiments.results.store.harms import Exit, Harm, Topic
 
 # The order of the phrases in a cell.
 ORDER: tuple[Topic, ...] = ("check", "lost", "doubled", "failed", "outage", "refused", "stale", "slow")
@@ -33,7 +25,6 @@ class DesignCell:
 
     run_cells: tuple[RunCell, ...]
     is_usual: bool = False  # it covers a time without faults
-    lacks_step: bool = False  # the row is of a step that only other designs have
 
     @property
     def runs(self) -> list[Run]:
@@ -116,11 +107,11 @@ class DesignCell:
 
     @property
     def shows_nothing(self) -> bool:
-        """Whether the design lacks the row's step, or has no harm under a step that was not tested.
+        """Whether the design has no harm under a step that was not tested.
 
         A chart of such a cell would look as if the design had survived the fault.
         """
-        return self.lacks_step or (self.is_untested and not self.topics)
+        return self.is_untested and not self.topics
 
     @property
     def gravity(self) -> tuple[float, ...]:
@@ -134,15 +125,6 @@ class DesignCell:
         has_unfinished_step = self.is_untested or not all(command.is_done_in_time for command in commands)
         return grave_count, self.typical.severity, topic_count, self.typical.outage_ms, has_unfinished_step
 
-    @cached_property
-    def lost_later(self) -> dict[str, TopicHarms]:
-        """What was acknowledged in the cell's row and lost later, by the name of its item."""
-        by_item: dict[str, list[RunTopic]] = {}
-        for run_cell in self.run_cells:
-            for loss in run_cell.lost_later:
-                by_item.setdefault(loss.item, []).append(RunTopic("lost", (loss,), run_cell))
-        return {item: TopicHarms(tuple(by_run)) for item, by_run in by_item.items()}
-
     def in_runs(self, count: int) -> str:
         return words.in_runs(count, len(self.run_cells))
 
@@ -155,30 +137,6 @@ def before_faults(runs: Sequence[Run]) -> DesignCell:
         exits = tuple(ended for ended in run.impact.exits if not ended.fault)
         run_cells.append(RunCell(run, harms, exits=exits))
     return DesignCell(tuple(run_cells), is_usual=True)
-
-
-def under_step(match: Match, designs: Sequence[Sequence[Run]]) -> list[DesignCell]:
-    """For each design, what one step left untested and what was lost of it. `match` numbers all runs in turn."""
-    cells = []
-    indexes = count()
-    for runs in designs:
-        run_rows = [match.get(next(indexes)) for _ in runs]
-        cells.append(DesignCell(tuple(map(_under_step, runs, run_rows)), lacks_step=not any(run_rows)))
-    return cells
-
-
-def _under_step(run: Run, run_row: RunRow | None) -> RunCell:
-    """One run's harms in a row. Its count of a loss is a lower bound if some of that loss has no time."""
-    if run_row is None or run_row.number == NO_ROW:  # the run has no such step, or never injected it
-        return RunCell(run, (), untested=tuple(run_row.untested if run_row else ()))
-
-    row, lost_later = run_row.number, []
-    for loss in run.impact.harms:
-        if row in (counts := dict(loss.acknowledged_by_row)):
-            is_lower_bound = loss.is_lower_bound or sum(counts.values()) < loss.count
-            lost_later.append(replace(loss, count=counts[row], is_lower_bound=is_lower_bound))
-    harms = tuple(harm for harm in run.impact.harms if harm.row == row and harm.kind not in GRAVE)
-    return RunCell(run, harms, untested=tuple(run_row.untested), rows=(row,), lost_later=tuple(lost_later))
 
 
 def at_the_end(runs: Sequence[Run]) -> DesignCell:

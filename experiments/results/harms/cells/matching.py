@@ -25,6 +25,7 @@ class RunRow(NamedTuple):
     row: StepRow
     untested: list[StepRecord]  # those of its steps that tested nothing
     schedule: Mapping[str, tuple[str, object]]  # by key, the name and the settings of each step of its run
+    planned: Mapping[str, Step]  # by key, those steps themselves
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -110,15 +111,16 @@ def _match_for(
 def _rows_of(run: Run) -> list[RunRow]:
     """A run's own rows. Each untested step is in the first row of its injections, or else in a row of its own."""
     plan, summary = run
-    schedule = {key: (step.label or step.name, step.settings) for key, step in steps_by_key(plan.chaos).items()}
+    planned = steps_by_key(plan.chaos)
+    schedule = {key: (step.label or step.name, step.settings) for key, step in planned.items()}
     stored = summary.impact.rows if summary.impact else ()
-    rows = [RunRow(run, number, row, [], schedule) for number, row in enumerate(stored, 1)]
+    rows = [RunRow(run, number, row, [], schedule, planned) for number, row in enumerate(stored, 1)]
     for record in summary.steps_called_untested:
         row = next((row for row in rows if row.keys & _keys_of(record, run)), None)
         if row is None:
             step = _step_of(record, plan.chaos)
             begin_ms = inf if record.at_ns is None else record.at_ns / 1e6  # without a time, it comes last
-            row = RunRow(run, NO_ROW, StepRow(steps=(step,), begin_ms=begin_ms), [], schedule)
+            row = RunRow(run, NO_ROW, StepRow(steps=(step,), begin_ms=begin_ms), [], schedule, planned)
             rows.append(row)
         row.untested.append(record)
     return rows

@@ -21,7 +21,6 @@ class RunCell(NamedTuple):
     exits: tuple[Exit, ...] = ()
     untested: tuple[StepRecord, ...] = ()
     rows: tuple[int, ...] = ()  # the numbers of the run's rows that the cell covers
-    lost_later: tuple[Harm, ...] = ()  # the parts of the run's losses that were acknowledged in the cell's row
 
     @property
     def summary(self) -> Summary:

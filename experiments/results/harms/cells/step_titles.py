@@ -12,7 +12,7 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.chaos.user_fault import built_in_wording
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.plan import WorkloadPlan
-from splitbrain.experiments.results.harms.cells.matching import Match, RunRow, steps_by_key
+from splitbrain.experiments.results.harms.cells.matching import Match, RunRow
 from splitbrain.experiments.results.harms.cells.words import MOST_NAMED, some, spaced
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import LOAD_CHANGE, NO_ROW, InjectedStep
@@ -54,16 +54,16 @@ def _listed_once(titles: Sequence[str], joint: str = "and") -> str:
 def _title_of_same_steps(rows: Sequence[RunRow]) -> str:
     """The title for the rows of several runs whose steps have the same names."""
     # A row may have several steps of one name. The first of each run belong together, and so do the second.
-    by_step: dict[tuple[str, int], list[tuple[Run, InjectedStep]]] = {}
+    by_step: dict[tuple[str, int], list[tuple[RunRow, InjectedStep]]] = {}
     for row in rows:
         seen: Counter[str] = Counter()
         for step in row.row.steps:
             seen[step.name] += 1
-            by_step.setdefault((step.name, seen[step.name]), []).append((row.run, step))
+            by_step.setdefault((step.name, seen[step.name]), []).append((row, step))
     return _listed_once([_step_title(name, in_runs) for (name, _), in_runs in by_step.items()])
 
 
-def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
+def _step_title(name: str, in_runs: Sequence[tuple[RunRow, InjectedStep]]) -> str:
     """The title of one step. If the file names the step, that name comes first: `reboot: n1 killed`.
 
     it did the same one or two things in all runs  what it did: `n1 killed`
@@ -71,10 +71,10 @@ def _step_title(name: str, in_runs: Sequence[tuple[Run, InjectedStep]]) -> str:
     or else                                        only its name
     """
     if name == LOAD_CHANGE:
-        return _load_title([run.plan for run, _ in in_runs])
-    written = [steps_by_key(run.plan.chaos).get(step.key) for run, step in in_runs]
+        return _load_title([row.run.plan for row, _ in in_runs])
+    written = [row.planned.get(step.key) for row, step in in_runs]
     is_named = any(step and step.label for step in written)
-    bars_by_run = [_bars(run, step) for run, step in in_runs]
+    bars_by_run = [_bars(row.run, step) for row, step in in_runs]
     same_titles = _if_all_same(tuple(dict.fromkeys(bar.title for bar in bars)) for bars in bars_by_run)
     if same_titles and len(same_titles) < MOST_NAMED:
         title = ", then ".join(same_titles)

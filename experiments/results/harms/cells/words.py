@@ -3,7 +3,7 @@
 A `UserGroup` is the users who call one function of a workload from one region. `everyone` is all groups of a run.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.measure.over_seeds import UNDER
@@ -111,14 +111,6 @@ def readers_of(users: Collection[UserGroup], everyone: Collection[UserGroup]) ->
     functions = {group.function for group in users}
     workloads, where = whom(users, [group for group in everyone if group.function in functions], noun="")
     return Whom(f"reads of {workloads}" if workloads else "reads", where)
-
-
-def or_elsewhere(named: Whom, others: Iterable[Collection[UserGroup]], everyone: Collection[UserGroup]) -> Whom:
-    """Some users, and the regions that other seeds have in their place: `in eu or us`."""
-    regions = sorted({_which_regions(users, everyone) for users in others} - {""})
-    if len(regions) >= MOST_NAMED:  # with those of `named`, they are too many
-        regions = ["elsewhere"]
-    return named._replace(where=spaced(named.where, *(f"or {name}" for name in regions)))
 
 
 def short_whom(users: Collection[UserGroup], everyone: Collection[UserGroup], *, noun: str = "requests") -> str:

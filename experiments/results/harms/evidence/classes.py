@@ -29,14 +29,14 @@ class Classes(NamedTuple):
         return self.failed + self.refused + self.answered
 
 
-def classify(evidence: Evidence, slow_answers: Iterable[SlowAnswers] | None = None) -> Classes:
+def classify(evidence: Evidence, slow_answers: Iterable[SlowAnswers] = ()) -> Classes:
     """The classes of the requests at each index.
 
     Args:
-        slow_answers: those that the run's cells state. By default, those beyond their `late_margin` are slow.
+        slow_answers: those that the run's cells state. An answer beyond its `late_margin` is slow in any case.
     """
     requests = evidence.requests
-    is_slow = requests.late > 0 if slow_answers is None else _is_among(slow_answers, requests)
+    is_slow = (requests.late > 0) | _is_among(slow_answers, requests)
     refused = evidence.refusals()
     stale = np.minimum(requests.stale, requests.answered - refused)
     fresh = requests.answered - refused - stale
