@@ -24,7 +24,7 @@ ACKNOWLEDGED = "SELECT count(*) FROM history WHERE function <> 'read' AND outcom
 # A promoted standby can lack only what another server acknowledged.
 BEFORE_PROMOTION = f"""{ACKNOWLEDGED}
     AND server <> (SELECT arg_max(server, return_ns) FROM history WHERE outcome = 'ok')"""
-LAST_READ = "SELECT arg_max(is_stale, due_ms) FROM requests WHERE function = 'read' AND answered"
+LAST_READ = "SELECT arg_max(is_stale, due_ms), max(due_ms) FROM requests WHERE function = 'read' AND answered"
 
 
 def losses(run):
@@ -52,6 +52,18 @@ def gone(run):
     return fewest * has_all_final_reads(run), most
 
 
+def _states_last_read(run):
+    """Whether a last read that is stale is in a harm. That lasts to the end, unless the read came well before."""
+    ((is_stale, due_ms),) = run.history.rows(LAST_READ)
+    if not is_stale:
+        return True
+    end_ms, harms = run.history.end_ms, [harm for harm in run.harms if harm.kind == "stale"]
+    last_change_ms = max((at_ms for fault in run.history.faults_ms for at_ms in fault if at_ms < end_ms), default=0)
+    if due_ms >= end_ms - (end_ms - last_change_ms) / 4:
+        return any(harm.lasts_to_end for harm in harms)
+    return any(due_ms <= harm.spans_ms[-1][1] for harm in harms)
+
+
 def unproven(run):
     """Yields the problems with the losses of any run."""
     has_final = "final" in run.file
@@ -63,8 +75,7 @@ def unproven(run):
         yield "writes may be lost, though no final read failed"
     if run.impact.has_all_writes and losses(run):
         yield "no write was lost, and some were"
-    stays_missing = has_only(run, "set") and lost(run) and run.history.rows(LAST_READ) == [(True,)]
-    if stays_missing and not any(harm.kind == "stale" and harm.lasts_to_end for harm in run.harms):
+    if has_only(run, "set") and lost(run) and not _states_last_read(run):
         yield f"every later read lacks a write, but the table says `{text}`"
     if has_only(run, "set") or has_only(run, "register"):
         printed = re.findall(r"([\d,]+) writes? (?:lost|overwritten)", text)

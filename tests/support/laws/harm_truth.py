@@ -38,6 +38,14 @@ def seen_by(run, users, harm):
     return together._replace(waits_ms=waits_ms), by_users
 
 
+def seen_beside_outages(run, users, harm):
+    """A share of failed or slow requests, and a raised latency, leave out those that waited in an outage."""
+    outages = [other for other in run.harms if other.is_total]
+    if harm.slot in ("failed", "slow") and not harm.is_total and outages:
+        run = run._replace(history=run.history.beside(outages))
+    return seen_by(run, users, harm)[0]
+
+
 def judged_requests(run, users, harm):
     """The fewest and the most requests of which a harm may have its share, whenever they ended."""
     seen = run.history.ended_by(inf).seen(users, harm.spans_ms)[None]
@@ -57,7 +65,7 @@ def assert_harm_holds(run, harm, *, is_usual):
     if harm.lasts_to_end:
         assert_lasts_to_end(run, harm)
     seen, by_users = seen_by(run, harm.users, harm)
-    fewest, most = harmed(harm, seen)
+    (fewest, _), (_, most) = harmed(harm, seen_beside_outages(run, harm.users, harm)), harmed(harm, seen)
     assert fewest <= harm.count <= most, f"count, of {fewest} to {most}"
     regions = {one.region for one in harm.users}
     for region in regions if harm.count and regions < {one.region for one in run.impact.users} else ():
@@ -115,7 +123,8 @@ def assert_phrase_holds(run, harm, text):
     users = {group for part in subject.split(" and ") for group in named_users(part, run.impact.users, harm)}
     assert users >= set(harm.users), "it leaves out some of its users"
     seen, _ = seen_by(run, users, harm)
-    fewest, most = harmed(harm, seen)
+    beside_outages = seen_beside_outages(run, users, harm)
+    (fewest, _), (_, most) = harmed(harm, beside_outages), harmed(harm, seen)
     count = harm.count
     if share := re.match(r"all\b|([\d.]+)%", text):
         low, high = (1, 1) if share[0] == "all" else (float(share[1]) / 100 + by for by in (-0.006, 0.006))
@@ -130,7 +139,9 @@ def assert_phrase_holds(run, harm, text):
     if waits := re.search(rf": {TIME}(?:, at most {TIME})?", text):
         median_ms, longest_ms = time_ms(waits[1], waits[2]), time_ms(waits[3] or waits[1], waits[4] or waits[2])
         assert median_ms == pytest.approx(harm.wait_ms, rel=0.06), "median"
-        longest_waits_ms = seen.waits_ms[: 1 + seen.in_flight + seen.open_at_end]
+        longest_waits_ms = []  # an outage that only reaches a little into the period keeps none of its requests
+        for some in (seen, beside_outages):
+            longest_waits_ms += some.waits_ms[: 1 + some.in_flight + some.open_at_end]
         assert any(longest_ms == pytest.approx(wait_ms, rel=0.06) for wait_ms in longest_waits_ms), "longest"
     if text.startswith("no answers"):
         assert length, "an outage without its length"

@@ -184,14 +184,20 @@ def requests_of_kind(harm, kind):
 
 
 def are_alike(harm, run, other):
-    """Whether SQL finds about the same share of such requests in both runs. An election may end differently."""
+    """Whether SQL finds about the same share of such requests in both runs.
 
-    def share(history):
+    An election may end differently, and the other run may be about as slow before its faults.
+    """
+
+    def share(history, usual_ms=0):
         seen = history.seen(harm.users, harm.spans_ms)[None]
-        slow = sum(wait_ms >= 0.8 * harm.wait_ms for wait_ms in seen.waits_ms) if harm.kind == "slow" else 0
-        return (slow if harm.kind == "slow" else seen.unanswered) / max(1, seen.requests)
+        if harm.kind != "slow":
+            return seen.unanswered / max(1, seen.requests)
+        least_ms = max(0.8 * harm.wait_ms, ALIKE * usual_ms)
+        return sum(wait_ms >= least_ms for wait_ms in seen.waits_ms) / max(1, seen.requests)
 
-    return share(run.history) <= ALIKE * share(other.history)
+    usual_waits_ms = other.usual_waits_ms()
+    return share(run.history) <= ALIKE * share(other.history, min(usual_waits_ms.get(group, 0) for group in harm.users))
 
 
 def overlap_ms(ours, theirs):

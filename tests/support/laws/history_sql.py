@@ -1,6 +1,7 @@
 """What a stored run's users saw, by plain SQL over its two tables. It shares no code with the product."""
 
 from copy import copy
+from itertools import product
 from math import inf
 from typing import NamedTuple
 
@@ -63,7 +64,7 @@ class Seen(NamedTuple):
     unanswered: int
     refused: int
     stale: int
-    waits_ms: list[float]  # of the answers that are neither refusals nor stale, the longest first
+    waits_ms: list[float]  # of the answers that are no refusals, the longest first
     answers: int  # that came in the spans, whenever they were due; a refusal is none
     in_flight: int  # as a span began; these are not among `requests`
     open_at_end: int  # of `requests`, those that still waited as a span ended, and so may count in a later harm
@@ -75,6 +76,7 @@ class History:
 
     def __init__(self, folder, begin_ms, end_ms, *, sets):
         self.begin_ms, self.end_ms, self._ended_by_ms = begin_ms, end_ms, inf
+        self._outages = []  # whose requests `seen` leaves out
         self.sql = duckdb.connect(config={"threads": 1})
         for name in ("history", "events"):
             self.sql.execute(f"CREATE TABLE {name} AS FROM read_parquet(?)", [str(folder / f"{name}.parquet")])
@@ -91,6 +93,15 @@ class History:
         earlier._ended_by_ms = at_ms
         return earlier
 
+    def beside(self, outages):
+        """The same history, in which `seen` leaves out the requests that waited in some outages, which are harms."""
+        other = copy(self)
+        other._outages = []
+        for harm in outages:
+            for group, (from_ms, to_ms) in product(harm.users, harm.spans_ms):
+                other._outages.append({"hit": " ".join(group), "from_ms": from_ms, "to_ms": to_ms})
+        return other
+
     def medians_ms(self, until_ms):
         """The median wait of each (region, workload, function), from the cluster's first answer until some time."""
         query = """SELECT users, median(wait_ms) FROM requests WHERE answered AND NOT is_refused AND ended_ms < $2
@@ -103,10 +114,12 @@ class History:
         """What each of some (region, workload, function) saw, and under None what all of them saw."""
         begins_ms, ends_ms = map(list, zip(*spans_ms, strict=True))
         rows = self.rows(
-            """WITH spans AS (SELECT unnest($begins_ms) - 1e-7 AS begin_ms, unnest($ends_ms) - 1e-7 AS end_ms)
+            """WITH spans AS (SELECT unnest($begins_ms) - 1e-7 AS begin_ms, unnest($ends_ms) - 1e-7 AS end_ms),
+               outages AS (SELECT unnest($outages::STRUCT(hit VARCHAR, from_ms DOUBLE, to_ms DOUBLE)[], max_depth := 2))
                SELECT users, count(*) FILTER (is_due), count(*) FILTER (is_due AND NOT answered),
                       count(*) FILTER (is_due AND is_refused), count(*) FILTER (is_due AND is_stale),
-                      coalesce(list(wait_ms ORDER BY wait_ms DESC) FILTER ((is_due OR is_open) AND slot IS NULL), []),
+                      coalesce(list(wait_ms ORDER BY wait_ms DESC)
+                               FILTER ((is_due OR is_open) AND answered AND NOT is_refused), []),
                       count(*) FILTER (answered AND NOT is_refused AND has_ended),
                       count(*) FILTER (is_open AND NOT is_due),
                       count(*) FILTER (is_due AND is_open_at_end),
@@ -115,11 +128,13 @@ class History:
                             EXISTS (FROM spans WHERE begin_ms BETWEEN due_ms AND ended_ms) AS is_open,
                             EXISTS (FROM spans WHERE end_ms BETWEEN due_ms AND ended_ms) AS is_open_at_end,
                             EXISTS (FROM spans WHERE ended_ms >= begin_ms AND ended_ms < end_ms) AS has_ended
-                     FROM requests WHERE list_contains($users, users) AND ended_ms < $ended_by_ms)
+                     FROM requests WHERE list_contains($users, users) AND ended_ms < $ended_by_ms
+                       AND NOT EXISTS (FROM outages WHERE hit = users AND due_ms < to_ms AND ended_ms >= from_ms))
                GROUP BY ROLLUP (users)""",
             users=[" ".join(one) for one in users],
             begins_ms=begins_ms,
             ends_ms=ends_ms,
             ended_by_ms=self._ended_by_ms,
+            outages=self._outages,
         )
         return {name and tuple(name.split(" ")): Seen(*counts) for name, *counts in rows}
