@@ -134,6 +134,8 @@ def _usually_late(period: RunPeriod) -> Marked:
     limits_ns = np.full(len(period.run.facts.users), np.inf)
     np.minimum.at(limits_ns, late.groups, late.waits_ns)
     answers = period.run.usual.requests.answers
+    # The usual time lacks the requests that were still waiting as it ended, so its last answers are only the fast ones.
+    answers = answers.where(answers.due_ns <= answers.ended_ns.max(initial=0) - answers.waits_ns.max(initial=0))
     return Marked(period, answers, answers.due * (answers.waits_ns >= limits_ns[answers.groups]))
 
 
