@@ -30,7 +30,7 @@ MOST_REGIONS = 4  # that a phrase lists with their values
 MOST_REPETITIONS = 4  # whose counts a phrase lists
 FEW_SLOW = 10  # fewer slow answers are only counted
 AFTER_HEAL = "after the heal, "  # only under a scenario: the heading of a period says that already
-USUAL_NOUNS = {"failed": "failures", "refused": "refusals", "stale": "stale reads"}
+USUAL_NOUNS = {"failed": "failures", "refused": "refusals", "stale": "stale reads", "slow": "slow answers"}
 
 
 class Phrases:

@@ -17,7 +17,7 @@ from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.harms.series import series_in
 from splitbrain.experiments.results.harms.shares import shares_of
-from splitbrain.experiments.results.store.harms import Impact, InjectedStep, SlowAnswers, StepRow
+from splitbrain.experiments.results.store.harms import Impact, InjectedStep, StepRow
 from splitbrain.experiments.results.survival import strips
 from splitbrain.experiments.views.strips import marks
 from splitbrain.experiments.views.tables.layout import wrapped

@@ -48,6 +48,7 @@ def test_reads_are_not_served_while_their_only_client_waits_for_a_write():
     metrics = metrics_of([*reads, info(3_000, 6_000, "write")], closed_loops=frozenset(["register"]))
     assert metrics["no_answers_ms[op=read]"] >= 6_000
     assert metrics["availability[op=read]"] == pytest.approx(0.4, abs=0.001)
+    assert metrics["downtime_ms[op=read]"] == pytest.approx(6_000)
 
 
 @pytest.mark.parametrize(("outage_ms", "lower"), [((2_000, 3_000), 0.4), ((2_000, 10_000), 0.2)])
