@@ -15,15 +15,18 @@ class Requests(NamedTuple):
     """The requests that a percentile's labels select in a run, of which some got no answer."""
 
     failed: int
-    due: int | None  # None if the run lacks the percentiles of all requests, as an old one without a history does
+    due: int
 
 
 def with_failures(percentile: Reference, metrics: Mapping[str, float | None]) -> Requests | None:
-    """None if all these requests were answered."""
-    if not (failed := metrics.get(f"failed{percentile.labels}")):
-        return None
+    """None if all these requests were answered.
+
+    So it is for the metrics that an earlier release stored, by which its groups keep their results. They lack the
+    values of all requests, and their `failed` counts answers too, such as a compare that found another value.
+    """
+    failed = metrics.get(f"failed{percentile.labels}")
     due = metrics.get(_of_all_requests(f"operations{percentile.labels}"))
-    return Requests(round(failed), None if due is None else round(due))
+    return Requests(round(failed), round(due)) if failed and due else None
 
 
 def range_of_all_ms(
@@ -33,15 +36,14 @@ def range_of_all_ms(
 
     It is infinite if it falls on a request without an answer.
     """
-    if (requests := with_failures(percentile, metrics)) is None:
+    if with_failures(percentile, metrics) is None:
         return None
     of_answers = percentile.name + percentile.labels
     of_all = _of_all_requests(of_answers)
     measured_ms = metrics.get(of_all)
     most_ms = inf if measured_ms is None else measured_ms
-    is_unmeasured = measured_ms is None and requests.due is None
     lag_may_have_failed_some = f"availability{percentile.labels}" in without_lag
-    if is_unmeasured or lag_may_have_failed_some:
+    if lag_may_have_failed_some:
         return without_lag.get(of_answers, metrics.get(of_answers) or 0), most_ms
     return without_lag.get(of_all, most_ms), most_ms
 

@@ -20,9 +20,8 @@ def why_unanswered(line: expect.Expectation, runs: Sequence[expect.GroupRun]) ->
     in_each_run = line._replace(share=None)
     unmet = [run for run in runs if _is_about(line, run) and expect.judge_group(in_each_run, [run])[0] is not True]
     counts = list(filter(None, (with_failures(percentile, run.metrics) for run in unmet)))
-    failed, due = sum(count.failed for count in counts), sum(count.due or 0 for count in counts)
-    is_due_known = all(count.due is not None for count in counts)
-    requests = f"{failed:,} of {counted(due, 'request')}" if is_due_known else counted(failed, "request")
+    failed, due = sum(count.failed for count in counts), sum(count.due for count in counts)
+    requests = f"{failed:,} of {counted(due, 'request')}"
     where = f" in {counted(len(counts), 'run')}" if len(runs) > 1 else ""
     effect = "which counts as too slow" if holds is False else "which may be too many"
     if holds == "unknown" and any(run.without_lag for run in unmet):

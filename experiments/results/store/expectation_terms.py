@@ -128,8 +128,11 @@ class ExpectationJudge:
 
     def _run(self, entry: Entry, line: expect.Expectation) -> expect.GroupRun:
         is_in_index = line.checker is None and not any(reference.labels for reference in line.references)
-        if entry.metrics.get("failed") and expect.limited_percentile(line.claim):
-            is_in_index = False  # it lacks the percentiles of all requests
+        if expect.limited_percentile(line.claim):
+            if entry.has_old_metrics:  # it could not be measured again, so its failed requests are unknown
+                return NO_RESULTS
+            if entry.metrics.get("failed"):
+                is_in_index = False  # it lacks the percentiles of all requests
         if is_in_index and entry.fabric == "sim" and not entry.too_small:  # so it has no lag, and lost no clients
             return expect.GroupRun(entry.variant, (), entry.metrics, {})
         if entry.folder not in self._runs:

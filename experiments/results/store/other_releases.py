@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS, RESERVED, measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.reading import LOSSES
+from splitbrain.experiments.measure.metrics.users import DOWNTIME, IS_BOUND
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS, STARTS_OF_QUERIES
 from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.results.store.errors import StoreError
@@ -32,6 +33,9 @@ CORRECTED = (
     "writes_lost_is_bound",
 )
 """The metrics that had another definition before METRICS_VERSION. A metric that is merely new needs no entry."""
+
+CORRECTED_BY_FUNCTION = (DOWNTIME.name, IS_BOUND.name)
+"""These had another definition only with the label `op`. Without labels, a stored value may be the user's own."""
 
 OF_TRAFFIC = ("messages_", "bytes_sent", "host_lag_")
 """How the metrics begin that need the totals which hosts record at their orderly end."""
@@ -81,7 +85,8 @@ def without_corrected[T](by_metric: Mapping[str, T]) -> dict[str, T]:
 
 
 def _is_corrected(name: str) -> bool:
-    return MetricName.parse(name).metric in CORRECTED
+    parsed = MetricName.parse(name)
+    return parsed.metric in CORRECTED or (parsed.metric in CORRECTED_BY_FUNCTION and parsed.get("op") is not None)
 
 
 def may_need_metrics(text: str) -> bool:

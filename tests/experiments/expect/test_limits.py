@@ -95,8 +95,9 @@ def test_lag_excuses_only_the_failures_and_waits_that_it_may_have_caused(metrics
     assert expect.judge(expect.parse(text), metrics, {}, without_lag=without_lag)[0] == holds
 
 
-@pytest.mark.parametrize(("limit", "holds"), [("1s", "unknown"), ("1ms", False)])
-def test_a_run_that_lacks_the_percentiles_of_all_requests_meets_no_limit(limit, holds):
+@pytest.mark.parametrize(("limit", "holds"), [("1s", True), ("1ms", False)])
+def test_the_metrics_that_an_earlier_release_stored_keep_their_result(limit, holds):
+    """Its `failed` counted each compare that found another value, and a group is judged by what its runs stored."""
     line = expect.parse(f"latency_p50_ms < {limit}")
     assert expect.judge(line, {"latency_p50_ms": 4, "failed": 1}, {})[0] == holds
 

@@ -119,6 +119,21 @@ def test_a_run_without_its_recording_lacks_the_corrected_metrics_until_it_is_rep
     assert listed(store)[0]["metrics"]["failed"] == FAILED
 
 
+def test_a_run_without_its_recording_meets_no_limit_on_a_percentile(store):
+    (history,) = store.glob("*/history.parquet")
+    history.write_bytes(b"damaged")
+    copy_of(DYNAMO, store)
+    assert RAFT not in [row["run"] for row in listed(store, "--where", "latency_p99_ms < 1h")]
+
+
+def test_the_downtime_of_a_function_is_measured_again(store):
+    (folder,) = store.glob("2*")
+    stored, name = open_run(folder).stored_summary, "downtime_ms[op=write]"
+    stored.metrics.update({name: -1, "downtime_ms": -1})
+    metrics = other_releases.corrected(folder, stored).metrics
+    assert (metrics[name], metrics["downtime_ms"]) == (other_releases.measured_today(folder).metrics[name], -1)
+
+
 def test_a_group_has_the_corrected_values(tmp_path):
     folders = [copy_of(run, tmp_path) for run in ("0b9f8db1", "8d56dad1", "da7574de", "f2a5cd0a")]
     shown = called("show", "@last-group", "--json", store=tmp_path).document["runs"]
