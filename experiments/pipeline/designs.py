@@ -11,9 +11,7 @@ from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.survival.builder import table_of
 from splitbrain.experiments.results.survival.fault_variants import as_scenario
-from splitbrain.experiments.views.designs.blocks import (
-    DesignHarms,
-)
+from splitbrain.experiments.views.designs.blocks import DesignHarms
 from splitbrain.experiments.views.designs.order import sorted_table
 from splitbrain.experiments.views.designs.screen import Blocks, DesignScreen, blocks_of, screen_with
 from splitbrain.experiments.views.tables.table import HarmTable

@@ -19,9 +19,7 @@ from splitbrain.experiments.results.store.errors import DamagedRun
 from splitbrain.experiments.results.survival.builder import survival_of
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.results.survival.table import Survival
-from splitbrain.experiments.views.report.comparison_page import (
-    PageOptions,
-)
+from splitbrain.experiments.views.report.comparison_page import PageOptions
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.scene import with_strips
 from splitbrain.experiments.views.report.survival_cells import MOST_SCENES, Panel, opened_run, panels_of

@@ -319,10 +319,7 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
     holds, value, variants = expect.judge_group(line, group)
     meant = [(plan, summary) for plan, summary in runs if not variants or plan.variant in variants]
     relevant = (
-        (
-            plan.variant,
-            _why_unusable(run, _why_missing([text], summary.metrics, summary.no_value)),
-        )
+        (plan.variant, _why_unusable(run, _why_missing([text], summary.metrics, summary.no_value)))
         for (plan, summary), run in zip(meant, group_runs(meant), strict=True)
     )
     reason = why_unanswered(line, group) or _reason(line, relevant if holds == "unknown" else ())

@@ -91,7 +91,7 @@ SECONDS = {
     "region": Column("VARCHAR", "the client's"),
     "function": Column("VARCHAR", "read, write, ..."),
     "ok": Column("BIGINT", "operations that ended with ok"),
-    "failed": Column("BIGINT", "that had no effect"),
+    "failed": Column("BIGINT", "that had no effect, with or without an answer; not the metric `failed`"),
     "unknown": Column("BIGINT", "that may have had one"),
     "availability": Column("DOUBLE", "share that was answered in time"),
     "latency_p50_ms": Column("DOUBLE", "of those that were answered"),

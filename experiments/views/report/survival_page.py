@@ -109,10 +109,8 @@ def _columns(design: str, table: Survival, by_id: Mapping[str, StoredRun]) -> It
 def _table(design: str, table: ScenarioTable) -> Child:
     """The table, and collapsed below it the places that it joins or leaves out."""
     opener = survival_cells.opener(table.survival)
-    every = harms_view.drawn(table.by_place, opener)
-    return harms_view.drawn(table.harms, opener, title=design), folded(
-        "Each failure at each place", every, cls="places"
-    )
+    by_place = folded("Each failure at each place", harms_view.drawn(table.by_place, opener), cls="places")
+    return harms_view.drawn(table.harms, opener, title=design), by_place
 
 
 def _first_anchor(tables: Sequence[HarmTable]) -> str | None:
