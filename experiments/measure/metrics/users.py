@@ -168,7 +168,8 @@ LONGEST_OUTAGE = Metric(
     0.1,
     labels=IN_PHASES,
     more="These are the outages that screens show as `no answers`. An outage lasts at least 100 ms, and holds up at "
-    "least five requests; two are enough if it hits a whole workload. Slow answers and failures that "
+    "least five requests; two are enough if it lasts a second, or hits a whole workload. "
+    "Slow answers and failures that "
     "come at random are no outage. Messages that wait for their consumer count too, as the function `delivery`.",
 )
 NO_ANSWERS = Metric(

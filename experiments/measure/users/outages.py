@@ -35,7 +35,7 @@ from splitbrain.experiments.measure.users.spans import clipped, length_ns, union
 
 LEAST_NS, LEAST_REQUESTS = 100 * MS, 5  # an outage lasts so long, and so many mean intervals between requests
 LONG_NS, LONG_REQUESTS = SECOND, 20  # a long pause; only a part of an open loop needs so many requests
-LEAST_OF_ALL_USERS = 2  # so many requests are enough for an outage of all users of an open loop
+LEAST_AT_LOW_RATE = 2  # in an open loop, so many requests are enough if a pause is long, or hits the whole workload
 HELD_SHARE = 1 / 3  # of a pause's length
 SIDE_REQUESTS = 200  # so many requests are read on each side of a pause
 NEIGHBOURS = 20  # the nearest of them show the latency there
@@ -168,10 +168,10 @@ class _Arrivals:
         regions = {groups[index].region for index in self._users}
         return all(groups[index].region not in regions for index in groups.keys() - self._users)
 
-    @property
-    def _least_requests(self) -> int:
-        """At a low rate, even a long outage holds up few requests."""
-        return LEAST_OF_ALL_USERS if self._is_whole_workload and not self._is_closed_loop else LEAST_REQUESTS
+    def _least_requests(self, pause_ns: float) -> int:
+        """How many requests a pause must hold. At a low rate, even a long outage has only a few."""
+        are_few_enough = not self._is_closed_loop and (self._is_whole_workload or pause_ns >= LONG_NS)
+        return LEAST_AT_LOW_RATE if are_few_enough else LEAST_REQUESTS
 
     @cached_property
     def outages(self) -> list[Span]:
@@ -206,12 +206,14 @@ class _Arrivals:
             return True
         held = sum(_count_held(self._requests.due_in(part), rest_ns) for part in rest)
         is_slow = rest_ns < LONG_NS and _mostly_take(self._after(outage), rest_ns / 2)
-        return rest_ns >= LEAST_NS and held >= LEAST_REQUESTS and not is_slow
+        return rest_ns >= LEAST_NS and held >= self._least_requests(rest_ns) and not is_slow
 
     def _pauses(self) -> Iterator[Span]:
         """Those that are long enough for an outage."""
         requests, measured = self._requests, self._workload.span
-        least_ns = max(LEAST_NS, self._least_requests * self._interval_ns)
+        least_ns = max(LEAST_NS, self._least_requests(LEAST_NS) * self._interval_ns)
+        if not self._is_closed_loop:
+            least_ns = min(least_ns, LONG_NS)
         # In a very long run, the answers that share an index arrive at any time within `step_ns`.
         arrivals_ns = np.sort(requests.ended_ns[requests.answered > 0])
         begins_ns = np.r_[0, arrivals_ns + self._workload.step_ns].clip(*measured)
@@ -249,7 +251,7 @@ class _Arrivals:
         if self._is_closed_loop:
             needs_no_test = pause_ns >= LONG_NS and not has_slow_side
         elif inside.sizes.sum() < LEAST_REQUESTS:
-            if _count_held(inside, pause_ns) < self._least_requests:
+            if _count_held(inside, pause_ns) < self._least_requests(pause_ns):
                 return False
             needs_no_test = False
         else:

@@ -6,7 +6,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
 
 QUEUE, CALLS = "queue_p99_ms", "calls_made"
-_OUTCOMES = ("operations", "ok", "failed", "unknown_outcomes")
+_OUTCOMES = ("operations", "ok", "failed")
 _LATENCIES = ("latency_p50_ms", "latency_p99_ms")
 SERVICE_METRICS = (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", CALLS)
 CALLER_METRICS = ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)

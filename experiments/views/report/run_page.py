@@ -53,7 +53,7 @@ BY_REGION = {
     "operations": "operations",
     "ok": "ok",
     "failed": "failed",
-    "unknown": "unknown_outcomes",
+    "of them unknown": "unknown_outcomes",
     "availability": "availability",
     "p50": "latency_p50_ms",
     "p90": "latency_p90_ms",

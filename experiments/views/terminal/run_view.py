@@ -80,7 +80,7 @@ OPERATION_COLUMNS = {
     "ops": "operations",
     "ok": "ok",
     "failed": "failed",
-    "unknown": "unknown_outcomes",
+    "of them unknown": "unknown_outcomes",
     "unsent": "unsent",  # shown only if there are any; they count against availability too
     "p50 ms": "latency_p50_ms",
     "p99 ms": "latency_p99_ms",

@@ -115,19 +115,19 @@ def _add(losses: Losses, write: Operation, fate: Fate | Servers, run: Recording)
 
 
 def _have_diverged(lagging: Sequence[tuple[Operation, Servers]], run: Recording) -> bool:
-    """Whether no server has all that the others have of some key, so that one of them may be a deposed primary.
+    """Whether no server has all that the others have, so that one of them may be a deposed primary.
 
     A store with quorums merges the copies of its replicas, so there it does not matter.
     """
     if not lagging:
         return False
     topology = run.topology
-    lacking_by_key: dict[tuple[str, str], set[NodeId]] = defaultdict(set)
+    lacking_by_service: dict[str, set[NodeId]] = defaultdict(set)
     for write, servers in lagging:
-        lacking_by_key[topology.service_of(write.node), write.key].update(servers)
+        lacking_by_service[topology.service_of(write.node)].update(servers)
     merging = {name for name, service in run.known_of.items() if service.quorums}
     asked = set(final_servers(run).values())
-    for (service, _), lacking in lacking_by_key.items():
+    for service, lacking in lacking_by_service.items():
         if service not in merging and asked.intersection(topology.services[service]) <= lacking:
             return True
     return False

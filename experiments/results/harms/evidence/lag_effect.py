@@ -98,11 +98,11 @@ def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float
 
 
 def _answered_time_ns(requests: RequestColumns, *, at_best: bool = False) -> float:
-    """How long the clients of a closed loop waited for requests that got an answer, which is their uptime.
+    """How long the clients of a closed loop waited for requests that got an answer in time, which is time served.
 
     With `at_best`, the requests whose waits were mostly lag count as answered. It is at least 1, to be a divisor.
     """
-    is_answered = requests.answered > 0
+    is_answered = requests.answered > requests.late
     if at_best:
         is_answered |= requests.is_mostly_lag
     return max(1.0, float(requests.waits_ns[is_answered] @ requests.sizes[is_answered]))

@@ -11,6 +11,7 @@ from splitbrain.actors.events.streams import HighWatermark
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.metrics import measure, measure_with_reasons
+from splitbrain.experiments.measure.metrics.losses.account import _have_diverged
 from splitbrain.experiments.measure.metrics.losses.records import lost_in_partition
 from splitbrain.experiments.measure.recording import Observed
 from splitbrain.experiments.measure.recording.recording import ServiceInfo
@@ -57,6 +58,12 @@ def test_servers_that_have_diverged_without_a_known_leader_leave_the_losses_unkn
     metrics, reasons = measure_with_reasons(run_of("linearizable-set", "add", [(1, 2), (1, 3), (1, 3)]))
     assert (metrics["writes_lost"], metrics["writes_lagging"]) == (None, 2)
     assert "whose copy will last" in reasons["writes_lost"]
+
+
+def test_servers_have_diverged_also_if_each_lacks_the_writes_of_another_key():
+    first, second, _ = writes("add")
+    lagging = [(replace(first, key="a"), (0,)), (replace(second, key="b"), (1, 2))]
+    assert _have_diverged(lagging, run_of("linearizable-set", "add", [(), (), ()]))
 
 
 def test_a_silent_server_leaves_the_losses_unknown():
