@@ -167,7 +167,7 @@ def test_a_screen_has_a_refusal_once_and_does_not_call_it_untested(keys, may_fai
     if "scenarios" in keys:
         views.append(command.splitbrain("show", "@last-group", "--markdown", store=store))
     for view in views:
-        assert (view.out.count("refused"), view.out.count("not tested")) == (1, 0), view.out
+        assert (len(re.findall(r"refused\b", view.out)), view.out.count("not tested")) == (1, 0), view.out
     page = tmp_path / "page.html"
     command.splitbrain("report", "@last-group", "-o", page, store=store)
     assert f"refused: {REASON}" in page.read_text()

@@ -260,15 +260,16 @@ def test_metric_chooses_the_columns_and_what_the_gate_judges(tmp_path, command):
         assert ([column["name"] for column in said.document["table"]["columns"]], said.code) == ([metric], code)
 
 
-def test_a_side_has_one_name_however_it_is_selected_and_released_keys_keep_theirs(tmp_path, command):
+def test_a_side_has_one_name_however_it_is_selected(tmp_path, command):
     file = write(tmp_path, experiment(chaos=[]))
     for fsync in ("2ms", "10ms"):
         command("run", file, "--set", f"cluster.fsync={fsync}")
     for names in (("week~1", "week"), ("@last~1", "@last"), ("week",), ("--experiment", "week")):
         assert "fsync=10ms is worse than fsync=2ms" in command("compare", *names).out
     document = command("compare", "week~1", "week", "--json").document
-    assert [side["title"] for side in document["sides"]] == ["week~1", "week"]
-    assert (document["outcomes"][0]["side"], document["outcomes"][0]["baseline"]) == ("week", "week~1")
+    assert [side["title"] for side in document["sides"]] == ["fsync=2ms", "fsync=10ms"]
+    assert [side["name"] for side in document["sides"]] == ["week~1", "week"]
+    assert (document["outcomes"][0]["side"], document["outcomes"][0]["baseline"]) == ("fsync=10ms", "fsync=2ms")
     assert [row["title"] for row in document["table"]["rows"]] == ["fsync=2ms", "fsync=10ms"]
     assert "fsync=2ms is better than fsync=10ms" in command("compare", "--since", "1h", "--baseline", "fsync=10ms").out
     assert "week and week" not in command("compare", "week", "week", "week~1").out

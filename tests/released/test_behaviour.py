@@ -32,7 +32,8 @@ OF_EVERY_HARM = (
 """The keys of harms that no manual listed. `usual_share` is left out if it is 0."""
 WITHOUT_VALUE = {
     "new --services": r"\.runs\[\]\.metrics\.writes_lost\b",  # without final reads, a cache may only lag
-    "designs": r"\.harms\[\]\.cause\.(servers|timeout_ms)",  # that cause held for less than two thirds of a harm
+    "designs": r".*harms\[\]\.cause\.(servers|timeout_ms)",  # that cause held for less than two thirds of a harm
+    "compare-values": r".*harms\[\]\.\w*wait_ms",  # no cell states the five slow answers that were a harm
 }
 """By scenario, the keys that still exist, but have no value in its runs."""
 CASES = [

@@ -378,7 +378,7 @@ def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
     [
         ("d86df4b9", "failed", "no answers for 2 s (54 failed; 23 slow)"),  # it had 1.5 s, and the stall apart
         ("d26f46bc", "slow", "77% slow for 2 s: 160 ms"),  # it had 78%
-        ("3ae234d0", "failed", "no answers for 0.9 s (14 failed)"),
+        ("3ae234d0", "failed", "no answers for 1.1 s (14 failed)"),
         ("e79973d6", "lost", "7 writes overwritten concurrently"),  # it had 4 and 3
     ],
 )

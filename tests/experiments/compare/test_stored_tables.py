@@ -15,7 +15,7 @@ from splitbrain.experiments.results.store.lag import WAKE_UPS
 from splitbrain.experiments.results.store.other_releases import this_release
 
 IN_EU, IN_US = (Group(*users) for users in USERS)
-HITS = [outage(4, 6, users=EU), slow(8, 9, every=1, users=EU), Hit(10, 14, "stale", every=1, users=US)]
+HITS = [outage(4, 6, users=EU), slow(8, 9, 2, every=1, users=EU), Hit(10, 14, "stale", every=1, users=US)]
 
 
 def run_with(folder, hits=HITS, *, release=None, impact=None, **facts):

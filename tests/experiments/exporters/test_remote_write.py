@@ -27,7 +27,7 @@ system: raft
 workload: {register: {rate: 50/s, clients: 4, timeout: 500ms}}
 duration: 6s
 check: [linearizable]
-expect: ["latency_p99_ms[op=read] < 5s", "availability > 0.1"]
+expect: ["latency_p99_ms[op=read,answered=true] < 5s", "availability > 0.1"]
 chaos: [{at: 2s, crash: {nodes: all}, for: 1s}]
 variants: {short: {duration: 4s}, long: {}}
 """

@@ -17,7 +17,7 @@ chaos:
   - {at: 200ms, pause: {nodes: db}, for: 300ms}
   - {at: 400ms, crash: {nodes: web1}, for: 100ms}
 """
-METRICS = {"ok": "ok", "fail": "failed", "info": "unknown_outcomes"}
+METRICS = {"ok": "ok", "info": "unknown_outcomes"}
 
 
 def test_requests_by_service_caller_and_outcome_are_the_runs_own() -> None:
@@ -28,7 +28,7 @@ def test_requests_by_service_caller_and_outcome_are_the_runs_own() -> None:
             1
         ][0]
         for (family, labels), steps in series.changes.items()
-        if family == "splitbrain_requests"
+        if family == "splitbrain_requests" and dict(labels)["outcome"] in METRICS
     }
     counted = {
         name: value

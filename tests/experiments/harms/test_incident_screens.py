@@ -51,11 +51,11 @@ def test_rare_reads_that_fail_as_often_as_writes_have_no_outage_of_their_own(see
 
 
 @pytest.mark.parametrize("designs", [2, 3])
-def test_a_read_of_the_last_write_is_stale_only_in_the_metric(designs, tmp_path):
+def test_a_read_of_the_last_write_is_stale_neither_on_the_screen_nor_in_the_metric(designs, tmp_path):
     variants = ", ".join(f"f{number}: {{cluster: {{fsync: {number + 1}ms}}}}" for number in range(designs))
     store = tmp_path / "runs"
     assert "stale reads" not in splitbrain("run", write(tmp_path, LAST_WRITE_WINS % variants), store=store).out
-    assert splitbrain("show", "@last", "--json", store=store).document["metrics"]["stale_reads_share"] > 0
+    assert splitbrain("show", "@last", "--json", store=store).document["metrics"]["stale_reads_share"] == 0
 
 
 def test_failures_that_go_on_through_a_blocked_replacement_are_a_harm_of_each_period(tmp_path):

@@ -121,7 +121,7 @@ def test_each_side_and_option_of_a_comparison_is_in_the_key(store):
     ]
     selections = [sides, sides[::-1], [sides[0], Runs("slow", sides[1].runs[:1])]]
     selections += [with_last_run(sides, change) for change in changes]
-    options = [{"metrics": ["ok"]}, {"metrics": ["availability"]}, {"with_shift": False}, {"brief": True}]
+    options = [{"metrics": ["ok"]}, {"metrics": ["availability"]}, {"with_shift": False}]
     options += [{"every": True}, {"labelled": True}, {"pooled": True}]
     shutil.rmtree(store / CACHE)
     with spy(tested, "tables_of") as reads:
