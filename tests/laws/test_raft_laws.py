@@ -1,8 +1,11 @@
 """Raft obeys its laws on generated experiments, and the laws find known faults if their fixes are taken out."""
 
+from random import Random
+
 import pytest
 from support.laws.experiment import run
-from support.laws.raft import availability, bounded_staleness, draw_safety_experiment, latency, safety
+from support.laws.network import draw_faults
+from support.laws.raft import availability, bounded_staleness, draw_cluster, draw_safety_experiment, latency, safety
 
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.actors.protocols.raft.reads import Reads
@@ -68,8 +71,14 @@ def test_bounded_staleness_finds_renewals_that_last_too_long(monkeypatch):
         judged(bounded_staleness, range(100))
 
 
+def has_removal(seed):
+    rng = Random(f"availability {seed}")
+    cluster, _ = draw_cluster(rng, timeouts=8)
+    return any(fault.removed for fault in draw_faults(rng, cluster.layout))
+
+
 @pytest.mark.long
 def test_availability_finds_a_removed_server_that_does_not_learn_of_it(monkeypatch):
     monkeypatch.setattr(RaftSettings, "sends_removal_notices", False)
     with pytest.raises(AssertionError, match=r"(?s)is owed all answers.*remove_node"):
-        judged(availability, range(500))
+        judged(availability, filter(has_removal, range(3000)))

@@ -80,6 +80,7 @@ def _of_delay(path: Path, step: Any) -> Iterator[Finding]:
     if not _has_fault(step) and not (path[-2] == "one_of" and step.wait is not None):
         yield path, "no step waits for this one, so it delays nothing; put it before a step in a sequence"
     for name in chosen(step, FAULTS):
-        for key, value in (("for", step.for_), ("until", step.until)):
+        ends = {("for",): step.for_, ("until",): step.until, ("random", "heal"): step.random and step.random.heal}
+        for keys, value in ends.items():
             if value is not None and FAULTS[name].is_momentary:
-                yield (*path, key), f"{name} happens at once, and is not undone; leave {key} out"
+                yield (*path, *keys), f"{name} happens at once, and is not undone; leave {keys[-1]} out"

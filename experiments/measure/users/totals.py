@@ -45,14 +45,12 @@ class Totals:
         self.table = table
         self.groups = tuple(with_deliveries)
         self._requests = with_deliveries
+        self._counts_of: Callable[[Group, Span], Counts] = cache(self._count)
         self._of_function: Callable[[str | None], Table] = cache(self._table_of_function)
 
     def counts(self, groups: Collection[Group], span: Span) -> Counts:
-        total = np.zeros(len(Counts._fields), np.int64)
-        for group in groups:
-            first, stop = self.table.requests[group].due_ns.searchsorted(span)
-            total += self._counts_so_far[group][stop] - self._counts_so_far[group][first]
-        return Counts(*total.tolist())
+        by_group = [self._counts_of(group, span) for group in groups]
+        return Counts(*map(sum, zip(*by_group, strict=True)))
 
     def time_served(self, users: Selection, span: Span) -> float | None:
         """The share of the time in which the closed loops among some users were served; None if they had finished."""
@@ -64,17 +62,18 @@ class Totals:
         """For each group among some users, the parts of its outages that lie in a span."""
         return [_parts_in(span, outages) for group, outages in self._outages.items() if users.has(group)]
 
-    @cached_property
-    def _counts_so_far(self) -> dict[Group, np.ndarray]:
-        """For each group, a row of `Counts` before each of its requests, and one after the last."""
-        counts = {}
-        for group, requests in self.table.requests.items():
-            refusals = [error for error in set(requests.errors.tolist()) if error.startswith(REFUSED)]
-            is_refused = np.isin(requests.errors, refusals) & requests.answered
-            is_ok, sizes = requests.outcomes == OK, requests.sizes
-            columns = sizes, sizes * requests.answered, sizes * is_refused, sizes * is_ok, requests.stale * is_ok
-            counts[group] = np.vstack([Counts(), np.column_stack(columns).cumsum(axis=0)])
-        return counts
+    def _count(self, group: Group, span: Span) -> Counts:
+        requests = self.table.requests[group].due_in(span)
+        refusals = [error for error in set(requests.errors.tolist()) if error.startswith(REFUSED)]
+        is_refused = np.isin(requests.errors, refusals) & requests.answered
+        is_ok = requests.outcomes == OK
+        return Counts(
+            due=int(requests.sizes.sum()),
+            answered=int(requests.sizes[requests.answered].sum()),
+            refused=int(requests.sizes[is_refused].sum()),
+            ok=int(requests.sizes[is_ok].sum()),
+            stale=int(requests.stale[is_ok].sum()),
+        )
 
     @cached_property
     def _outages(self) -> dict[Group, list[Span]]:

@@ -47,7 +47,10 @@ class Requests(NamedTuple):
         return self.at(is_chosen.nonzero()[0])
 
     def at(self, indexes: Indexes) -> Requests:
-        return Requests._make(column[indexes] for column in self)
+        """Consecutive requests, as of a healthy period, share their memory with these."""
+        are_consecutive = len(indexes) and (np.diff(indexes) == 1).all()
+        chosen = slice(indexes[0], indexes[-1] + 1) if are_consecutive else indexes
+        return Requests._make(column[chosen] for column in self)
 
     def is_during(self, span: Span) -> Mask:
         return np.asarray((span.begin_ns <= self.counted_ns) & (self.counted_ns < span.end_ns))

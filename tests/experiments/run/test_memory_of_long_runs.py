@@ -14,6 +14,7 @@ MOST_GROWTH_MB = 12.0
 RUN = r"""
 import re, sys
 from pathlib import Path
+from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.measure.recording import many_events
 from splitbrain.experiments.measure.recording import long_history
 from splitbrain.experiments.run.execute import execute
@@ -25,6 +26,7 @@ seconds, many, store = int(sys.argv[1]), int(sys.argv[2]), Path(sys.argv[3])
 for module in (long_history, long, tables):
     module.HELD = many
 many_events.MANY, many_events.MANY_OF_A_KIND, tables.PART, windows.WINDOW = many, many // 2, min(many, 2_048), 1_000
+columns.MOST_EXACT, columns.MOST_STEPS = many, many // 2
 plan = plans_of_mapping({
     "name": "memory", "description": "A test's.", "seed": 1, "duration": f"{seconds}s",
     "cluster": {"regions": {"us-east-1": 3}, "latency": "aws-2025"},

@@ -117,9 +117,9 @@ class Entry:
         if " to " in self.text:
             assert len({group.split(" ", 1)[1] for group in self.users}) == 1, "it is of several functions"
             assert_range(list(by_group_ns.values()), self.text, "a p50")
-            return
+            return None
         assert not are_apart(by_group_ns.values()), f"it blends {by_group_ns}"
-        self.assert_percentile(50, LEAST_ANSWERS)
+        return self.assert_percentile(50, LEAST_ANSWERS)
 
     def assert_gap(self):
         """It is that of the group with the most. The others have about as much, unless it says `for some`."""
@@ -213,11 +213,6 @@ MEASURES = {
     "lowest throughput": lambda entry: entry.assert_rate(is_lowest=True),
     "worst run": Entry.assert_worst_run,
 }
-# The JSON's percentiles are of all users.
-RELEASED_MEASURES = MEASURES | {
-    "p50": lambda entry: entry.assert_percentile(50),
-    "p99": lambda entry: entry.assert_percentile(99),
-}
 PARTS = ("low for", "slow for", "stale for")
 OF_CLOSED_LOOPS = ("mean rate", "lowest throughput", "low for")
 
@@ -242,10 +237,9 @@ def untrue_entries(block, times, judged, values=None):
         times: the `Times` of each design.
         values: of a block of the JSON, the numbers of each design.
     """
-    measures = RELEASED_MEASURES if values else MEASURES
     for index, column in enumerate(block.columns):
         measure = column.title.removesuffix(AFTER_HEAL)
-        if measure not in (*measures, *PARTS):
+        if measure not in (*MEASURES, *PARTS):
             judged["not of users"] += len(column.texts)
             continue
         users = _users_by_head(column.title, block, times)[column.head]
@@ -256,8 +250,9 @@ def untrue_entries(block, times, judged, values=None):
                 if not own_users:
                     assert text == "-", "the design lacks this time, or these users"
                     continue
-                number = measures.get(measure, Entry.assert_fits)(Entry(text, cells, own_users))
-                if values and measure not in (*PARTS, "worst run") and not text.startswith(SHORT_GAP):
+                number = MEASURES.get(measure, Entry.assert_fits)(Entry(text, cells, own_users))
+                is_one_number = not text.startswith(SHORT_GAP) and not (measure == "p50" and " to " in text)
+                if values and measure not in (*PARTS, "worst run") and is_one_number:
                     assert values[design][index] == pytest.approx(number), f"{values[design][index]} is {number}"
             except AssertionError as error:
                 problem = str(error).splitlines()[0]

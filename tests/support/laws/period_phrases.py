@@ -321,6 +321,17 @@ class Cell:
             limits_ns.add(max(2 * nearest_rank(own_ns, 50) + MS, least_ns))
         return limits_ns
 
+    def _slow_choices(self, users, answers):
+        """Late answers are slow too, however few, unless the cell states their group's raised latency."""
+        late_ns = self.truth.late_ns(users)
+        late = [request for request in answers if request.wait_ns > late_ns and request.slot != "stale"]
+        for limit_ns in self._slow_limits_ns(users):
+            yield tuple(request for request in answers if request.wait_ns >= limit_ns or request in late)
+            if users in self._with_median:
+                yield tuple(request for request in answers if request.wait_ns >= limit_ns)
+        if late:
+            yield tuple(late)
+
     def _assert_few_slow(self, words):
         self.assert_slow(words)
 
@@ -331,7 +342,7 @@ class Cell:
         choices = []
         for users in groups:
             own = of([users], answers)
-            choices.append({tuple(r for r in own if r.wait_ns >= limit_ns) for limit_ns in self._slow_limits_ns(users)})
+            choices.append(set(self._slow_choices(users, own)))
         problems = []
         for by_group in product(*choices):
             try:

@@ -57,6 +57,18 @@ USUAL = """
 USUAL_SINCE = """
     SELECT users, due_ns, wait_ns, slot, is_served, error, NULL FROM timed WHERE due_ns >= $since_ns"""
 
+# An answer is late a second after the usual wait, which is the median of the first of these sets that has an answer.
+USUAL_WAITS = """
+    WITH answers AS (SELECT *, ended_ns <= $first_step_ns AS is_early FROM timed WHERE answered),
+         own AS (FROM answers WHERE users = $users)
+    SELECT coalesce(
+               (SELECT quantile_disc(wait_ns, 0.5) FROM own WHERE is_early AND due_ns >= $begin_ns),
+               (SELECT quantile_disc(wait_ns, 0.5) FROM own WHERE is_early),
+               (SELECT quantile_disc(wait_ns, 0.5) FROM answers
+                WHERE is_early AND split(users, ' ')[2:] = split($users, ' ')[2:]),
+               (SELECT quantile_disc(wait_ns, 0.5) FROM own), 0),
+           (SELECT if(count(*) = 20, quantile_disc(wait_ns, 0.5), NULL) FROM (FROM own ORDER BY due_ns LIMIT 20))"""
+
 ANSWERS_IN_GAPS = """
     SELECT users, begin_ns, end_ns, count(*) FROM gaps JOIN timed USING (users)
     WHERE answered AND begin_ns < ended_ns AND ended_ns < end_ns GROUP BY ALL"""
@@ -152,6 +164,7 @@ class Truth:
         self.periods = self._periods(changes)
         faults_ns = [span[0] for steps, spans in self.periods.items() if steps.begun - {LOAD} for span in spans]
         times = {"begin_ns": self.begin_ns, "first_step_ns": changes[0][0] if changes else 2**62}
+        self._times = times
         self.requests = list(map(Request._make, history.rows(COUNTED, faults_ns=faults_ns, **times)))
         self.usual = list(map(Request._make, history.rows(USUAL, **times)))
         self.groups = {request.users for request in self.requests}
@@ -160,6 +173,11 @@ class Truth:
     def is_closed(self, users):
         (workload,) = (workload for workload in self.file["workload"] if workload["name"] == users.split()[1])
         return not {"rate", "phases"} & set(settings_of(workload))
+
+    def late_ns(self, users):
+        """A longer wait is late. An open loop's usual wait is at most twice that of its first twenty answers."""
+        ((usual_ns, first_ns),) = self.history.rows(USUAL_WAITS, users=users, **self._times)
+        return SECOND + (usual_ns if first_ns is None or self.is_closed(users) else min(usual_ns, 2 * first_ns))
 
     def counted_in(self, spans):
         return [request for request in self.requests if is_in(request.counted_ns, spans)]
