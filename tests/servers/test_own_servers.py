@@ -109,7 +109,8 @@ def test_an_exception_after_a_write_is_an_unknown_outcome(mine):
     assert any(one.error.startswith("failed: KeyError") for one in odd if one.error)
     outcomes = Counter(one.outcome for one in run.recording().history)
     row = splitbrain("show", "@last", store=mine.parent / "runs").out.split("\nlan")[1].split()
-    assert row[:4] == [str(count) for count in (outcomes.total(), outcomes["ok"], outcomes["fail"], outcomes["info"])]
+    failed = unknown = outcomes["info"]  # a failed compare is an answer
+    assert row[:4] == [str(count) for count in (outcomes.total(), outcomes["ok"], failed, unknown)]
     assert run.ok
 
 

@@ -84,7 +84,9 @@ def gate(folder, a, b):
 def test_a_competing_load_is_blamed_on_no_harmless_fault(tmp_path):
     with competing_load():
         runs = run(write(tmp_path, FILE + HARMLESS), "--repeat", 20, "--jobs", 2)["runs"]
-    assert [done["harms"] + done["usual_harms"] for done in runs] == [[]] * 20
+    harms = [harm for done in runs for harm in done["harms"] + done["usual_harms"]]
+    # If lag spoils all requests before the fault, a run can't tell whether that was harmless, and says so.
+    assert (len(runs), [harm for harm in harms if not harm.get("is_unknown")]) == (20, [])
     assert any("machine_late" in done for done in runs)
 
 
