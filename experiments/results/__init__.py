@@ -2,6 +2,7 @@
 
 meters/     the counters and gauges that Prometheus gets, also during the run
 survival/   the table of designs under scenarios
+decision/   which designs meet the expectations, and their error budgets
 anomalies/  a failed check, as the operations that show it
 impact/     the harms of a run, which follow from its periods
 periods/    what users got in each period of a run
