@@ -24,7 +24,7 @@ import msgspec
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.measure.checkers.final_reads import settled
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS, MetricName
 from splitbrain.experiments.measure.metrics.caches import CACHES
 from splitbrain.experiments.measure.metrics.clocks import CLOCKS
 from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
@@ -40,7 +40,7 @@ from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
 from splitbrain.experiments.measure.metrics.messages import MESSAGES, lags
-from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, percentiles_of_all
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, P95, percentiles_of_all
 from splitbrain.experiments.measure.metrics.outages import Span
 from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
 from splitbrain.experiments.measure.metrics.phases import phases_in
@@ -108,7 +108,7 @@ METRICS: dict[str, Metric] = {
 }
 
 RESERVED = METRICS.keys() - {metric.name for metric in (DOWNTIME, IS_BOUND, NO_ANSWERS, OUTAGE_IS_BOUND, REFUSED_SHARE)}
-RESERVED -= {*UNRESERVED_LOSSES, SLOWEST_DELIVERY.name}
+RESERVED -= {*UNRESERVED_LOSSES, SLOWEST_DELIVERY.name, P95}
 """The names that no own metric may have. An own metric may take any of the others."""
 
 SERVICE = "service"
@@ -170,6 +170,8 @@ def measure_with_reasons(
     own = {name: outcome for name, outcome in own_outcomes(recording).items() if name not in RESERVED}
     if DOWNTIME.name in own:
         outcomes[IS_BOUND.name] = None
+    if P95 in own:  # a limit on it must judge the user's value
+        outcomes[f"{P95}[{OF_ALL_REQUESTS}]"] = own[P95]
     outcomes |= own
     values = {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in outcomes.items()}
     return values, {name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)}

@@ -10,9 +10,10 @@ from splitbrain.experiments.measure.metrics.sample import MS, SECOND, Metric, Sa
 
 P99_NEEDS = 100  # values; with fewer the 99th percentile is the largest, which a latency of operations allows
 P99_9_NEEDS = 1_000
+P95 = "latency_p95_ms"
 BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
-PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, "latency_p99_ms": 990, "latency_max_ms": 1000}
+PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, P95: 950, "latency_p99_ms": 990, "latency_max_ms": 1000}
 PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999}
 LATENCY = "from when an operation was due until its answer, of those that were answered"
 
@@ -151,6 +152,15 @@ OPERATIONS = (
     Metric("latency_p50_ms", "ms", f"median time {LATENCY}", _latency_ms(500), "lower", 0.05, labels=IN_PHASES),
     Metric(
         "latency_p90_ms", "ms", f"90th percentile of the time {LATENCY}", _latency_ms(900), "lower", 0.05, labels=BY
+    ),
+    Metric(
+        P95,
+        "ms",
+        f"95th percentile of the time {LATENCY}",
+        _latency_ms(950),
+        "lower",
+        0.05,
+        labels=IN_PHASES,
     ),
     Metric(
         "latency_p99_ms",

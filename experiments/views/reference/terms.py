@@ -165,6 +165,7 @@ METRIC_OF_HEAD = {
     "stale-by": "stale_age_max_ms",
     "p50": "latency_p50_ms",
     "p90": "latency_p90_ms",
+    "p95": "latency_p95_ms",
     "p99": "latency_p99_ms",
     "p99.9": "latency_p99_9_ms",
     "lost-writes": "writes_lost",

@@ -23,6 +23,7 @@ from splitbrain.experiments.results.store.lag import HOST_LAG
 LATENCY_QUANTILES = {
     "latency_p50_ms": 0.5,
     "latency_p90_ms": 0.9,
+    "latency_p95_ms": 0.95,
     "latency_p99_ms": 0.99,
     "latency_p99_9_ms": 0.999,
     "latency_max_ms": 1.0,
