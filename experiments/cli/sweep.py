@@ -20,7 +20,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import KEY_METRICS, METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in, shortage_metrics
-from splitbrain.experiments.pipeline.ending import ending_of, verdict_document
+from splitbrain.experiments.pipeline.ending import decision_document, ending_of, verdict_document
 from splitbrain.experiments.pipeline.group_answer import answer_about_runs, naming_stored_runs
 from splitbrain.experiments.pipeline.screens import print_runs
 from splitbrain.experiments.results.calm_runs import measured_together
@@ -174,8 +174,10 @@ def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool, chosen: 
     if lost:
         document |= {"error": f"{len(lost)} of {len(rows)} runs were lost: {lost[0].lost}", "problems": []}
 
-    if is_json_output() and (table := verdict_document(_finished(rows), chosen).get("table")):
-        document["table"] = table
+    if is_json_output():
+        if table := verdict_document(_finished(rows), chosen).get("table"):
+            document["table"] = table
+        document |= decision_document(_finished(rows))
 
     ending = NO_ENDING if is_json_output() else ending_of(_finished(rows), chosen)
     code = FABRIC_FAILED if lost else OK if together.ok else NOT_OK

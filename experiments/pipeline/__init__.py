@@ -8,6 +8,7 @@ Tables:
   scenarios.py       designs under scenarios (design_cells.py: the cells of one design)
   cached_cells.py    keeps the cells of both in the cache
   designs.py         the table of three or more designs, and its blocks
+  decisions.py       which designs meet the expectations (budgets.py: when they spent their error budgets)
 
 Screens and JSON:
   screens.py         of `run`, `sweep` and `show` (ending.py compares their designs)

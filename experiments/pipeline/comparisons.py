@@ -6,10 +6,10 @@ from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import has_design_table
+from splitbrain.experiments.pipeline.decisions import decision_of_comparison
 from splitbrain.experiments.pipeline.designs import design_screen, shown_table
 from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.pipeline.scenarios import harm_table, with_strip_series
-from splitbrain.experiments.views.designs.screen import DesignScreen
 from splitbrain.experiments.views.designs.sides import ShownComparison, ShownTable, chosen_tables, rows_below_cells
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.comparison_markdown import comparison_markdown
@@ -28,21 +28,22 @@ def print_comparison(
         for title, table in shown_tables(comparison, full=full, gate=gate):
             may_get_strips = table.is_of_scenarios and not full
             tables.append(ShownTable(title, with_strip_series(table) if may_get_strips else table))
-    shown = ShownComparison(comparison, gate, tables, _designs(comparison, gate))
+    shown = _shown(comparison, gate, tables)
     comparison_view(out, shown, full=full, requested=requested)
 
 
 def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False) -> str:
     """The same in Markdown, with all rows."""
     tables = shown_tables(comparison, full=full, gate=gate)
-    shown = ShownComparison(comparison, gate, tables, _designs(comparison, gate))
+    shown = _shown(comparison, gate, tables)
     return comparison_markdown(shown, full=full, requested=requested)
 
 
-def _designs(comparison: Comparison, gate: Gate | None) -> DesignScreen | None:
-    if not has_design_table(comparison):
-        return None
-    return design_screen(shown_table(comparison, with_outcomes=gate is not None))
+def _shown(comparison: Comparison, gate: Gate | None, tables: list[ShownTable]) -> ShownComparison:
+    decision, designs = decision_of_comparison(comparison, "missed"), None
+    if has_design_table(comparison):
+        designs = design_screen(shown_table(comparison, with_outcomes=gate is not None), decision)
+    return ShownComparison(comparison, gate, tables, designs, decision)
 
 
 def shown_tables(

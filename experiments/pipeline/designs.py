@@ -7,6 +7,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import DesignTable, design_table
 from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.pipeline.scenarios import harm_table
+from splitbrain.experiments.results.decision.decision import Decision
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.survival.builder import table_of
@@ -23,9 +24,9 @@ def shown_table(comparison: Comparison, *, with_outcomes: bool = False) -> Desig
     return sorted_table(table, comparison.sort) if comparison.sort else table
 
 
-def design_screen(table: DesignTable) -> DesignScreen:
-    """All that a view shows of a table."""
-    table = table.with_tags()
+def design_screen(table: DesignTable, decision: Decision | None = None) -> DesignScreen:
+    """All that a view shows of a table. It has no columns for the limits of a decision that follows."""
+    table = table.with_tags().without_expectations(decision.limits if decision else ())
     return screen_with(
         table, remembered_blocks(table, "screen", NotedBlocks, lambda: blocks_of(harms_by_period(table)))
     )

@@ -5,13 +5,18 @@ from typing import Any
 from splitbrain.experiments.compare.answer.gate import Gate
 from splitbrain.experiments.compare.answer.verdict import outcome_records, verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.pipeline.decisions import decision_of_comparison
 from splitbrain.experiments.pipeline.designs import harms_by_period, remembered_blocks, shown_table
+from splitbrain.experiments.views.decision.document import decision_record
 from splitbrain.experiments.views.designs.document import block_records, comparison_record
 
 
 def document_of(comparison: Comparison, gate: Gate | None = None) -> dict[str, Any]:
     """The comparison as plain values."""
-    return comparison_record(comparison, gate) | {"table": table_document(comparison)}
+    document = comparison_record(comparison, gate) | {"table": table_document(comparison)}
+    if decision := decision_of_comparison(comparison, "all"):
+        document["decision"] = decision_record(decision)
+    return document
 
 
 def verdict_record(comparison: Comparison) -> dict[str, Any]:

@@ -16,25 +16,51 @@ from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending, Numb
 
 if TYPE_CHECKING:  # a single design has no comparison, and `--json` no screen, so the functions import what they need
     from splitbrain.experiments.compare.comparison import Comparison
+    from splitbrain.experiments.pipeline.decisions import Budgets
+    from splitbrain.experiments.results.decision.decision import Decision
 
 
 def ending_of(done: Sequence[Finished], metrics: Sequence[str] = ()) -> Ending:
     """Compare the designs of some runs, by `metrics` if there are any."""
     if not has_designs(run.plan for run in done):
         return NO_ENDING
+    decision = _decision(done, "missed")
     compare = cache(partial(_compare, done, metrics))
     try:
         if of_two := _remembered_of_two(done, metrics, compare):
-            return Ending(*of_two)
+            return Ending(*of_two, decision=decision)
         comparison = compare()
     except (BadRequest, StoreError) as error:
         from splitbrain.experiments.compare.designs.of_group import no_verdict
 
-        return Ending(no_verdict(error)["sentences"])
+        return Ending(no_verdict(error)["sentences"], decision=decision)
     from splitbrain.experiments.compare.designs.table import design_table
     from splitbrain.experiments.pipeline.designs import design_screen
 
-    return Ending(screen=design_screen(design_table(comparison)))
+    return Ending(screen=design_screen(design_table(comparison), decision), decision=decision)
+
+
+def decision_document(done: Sequence[Finished]) -> dict[str, Any]:
+    """The key `decision` of a group's JSON; empty if it has none."""
+    decision = _decision(done, "all") if has_designs(run.plan for run in done) else None
+    if decision is None:
+        return {}
+    from splitbrain.experiments.views.decision.document import decision_record
+
+    return {"decision": decision_record(decision)}
+
+
+def _decision(done: Sequence[Finished], budgets: Budgets) -> Decision | None:
+    if not any(run.plan.expect or run.plan.group_expect for run in done):
+        return None
+    from splitbrain.experiments.pipeline.decisions import decision_of_group
+
+    return decision_of_group([replace(_unopened(run), summary=run.summary) for run in done], budgets)
+
+
+def _unopened(run: Finished) -> StoredRun:
+    origin = origin_of(run.path)
+    return StoredRun(path=run.path, plan=run.plan, origin=origin, state=run.summary.state, summary=None)
 
 
 def verdict_document(done: Sequence[Finished], metrics: Sequence[str] = ()) -> dict[str, Any]:
@@ -73,8 +99,5 @@ def _remembered_of_two(
         comparison = compare()
         return None if has_design_table(comparison) else (verdict_sentences(comparison), number_rows(comparison))
 
-    runs = [
-        StoredRun(path=run.path, plan=run.plan, origin=origin_of(run.path), state=run.summary.state, summary=None)
-        for run in done
-    ]
+    runs = list(map(_unopened, done))
     return remembered_of_runs(runs, ("ending", metrics, lost_runs(runs)), tuple[list[str], NumberRows] | None, of_two)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.pipeline.ending import ending_of, verdict_document
+from splitbrain.experiments.pipeline.ending import decision_document, ending_of, verdict_document
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.judge.group import GroupJudgement, judgement_of
 from splitbrain.experiments.results.store.errors import is_interrupt
@@ -76,6 +76,7 @@ def group_document(done: Sequence[Finished], group: str, together: GroupJudgemen
         "claims": msgspec.to_builtins(together.claims),
         "ok": together.ok,
         **({"verdict": verdict} if verdict else {}),
+        **(decision_document(done) if is_json_output() else {}),
     } | ({"scenarios": table.to_json()} if (table := survival_in(done)) else {})
 
 

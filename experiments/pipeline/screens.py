@@ -16,7 +16,7 @@ from splitbrain.experiments.views.strips.timeline import RunSeries
 from splitbrain.experiments.views.tables.table import HarmTable
 from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import print_lines
-from splitbrain.experiments.views.terminal.harms_view import PeriodsView, with_short_names
+from splitbrain.experiments.views.terminal.harms_view import PeriodsView, whole_width, with_short_names
 from splitbrain.experiments.views.terminal.run_view import run_view
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def print_runs(
     chart: Sequence[str] = (),
     more: Sequence[str] = (),
 ) -> None:
-    """Print the results of one run or of a group: its table of scenarios, or else its periods.
+    """Print the results of one run or of a group: its table of scenarios, or else its periods; then its decision.
 
     Args:
         ending: the comparison of its designs.
@@ -53,14 +53,13 @@ def print_runs(
     from splitbrain.experiments.views.terminal.screen import print_screen
     from splitbrain.experiments.views.terminal.survival_screen import print_survival
 
+    variants = runs_by_variant(done)
     if table := shown_survival(runs_with_summaries(done)):
         harms = _scenario_cells(table, ending, is_full=is_full)
         print_survival(
             out, done, group, together, total=total, table=table, harms=harms, is_full=is_full, more=more, ending=ending
         )
-        return
-    variants = runs_by_variant(done)
-    if is_full:
+    elif is_full:
         print_group(
             out,
             done,
@@ -72,21 +71,22 @@ def print_runs(
             ending=ending,
         )
         print_lines(out, [*chart, "", *more] if chart else more)
-        return
-    has_blocks = ending.is_table and not is_whole
-    print_screen(
-        out,
-        done,
-        group,
-        together,
-        total=total,
-        periods=None if has_blocks else _periods(variants),
-        series=None if has_blocks and len(variants) > MOST_WITH_STRIPS else run_series(variants),
-        chart=chart,
-        more=more,
-        ending=ending,
-        is_whole=is_whole,
-    )
+    else:
+        has_blocks = ending.is_table and not is_whole
+        print_screen(
+            out,
+            done,
+            group,
+            together,
+            total=total,
+            periods=None if has_blocks else _periods(variants),
+            series=None if has_blocks and len(variants) > MOST_WITH_STRIPS else run_series(variants),
+            chart=chart,
+            more=more,
+            ending=ending,
+            is_whole=is_whole,
+        )
+    print_lines(out, ending.decision_lines(whole_width(out)))
 
 
 def print_run(out: Console, path: Path, run: Run, *, calm: Sequence[Run] = ()) -> None:

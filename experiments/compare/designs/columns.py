@@ -197,24 +197,26 @@ def _calm_or_first_case(row: DesignRow) -> Case:
 
 
 def _columns_of_checks(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps.
-
-    The number of a check or an expectation is the share of runs that fail it, so its name begins with `fails`.
-    """
+    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
     summaries = _summaries_in(rows)
     passed = passed_checks(rows)
     checks = dict.fromkeys(check for summary in summaries for check in summary.verdicts)
     for check in checks:
         if check not in passed:
             value_of = partial(case_values.check_value, check)
-            column = worst_case_column(f"fails {check}", f"check {check}", rows, value_of)
+            column = worst_case_column(failure_column_name(check), f"check {check}", rows, value_of)
             yield column._replace(kind="check", subject=check)
     for text in _failed_expectations(summaries):
         value_of = partial(case_values.expectation_value, text)
-        column = worst_case_column(f"fails {text}", expectation_words(text), rows, value_of)
+        column = worst_case_column(failure_column_name(text), expectation_words(text), rows, value_of)
         yield column._replace(kind="expectation", subject=column.title)
     if any(summary.untested_steps for summary in summaries):
         yield worst_case_column("not tested", _untested_title(summaries), rows, case_values.untested_value)
+
+
+def failure_column_name(check_or_expectation: str) -> str:
+    """The column's number is the share of runs that fail, so its name says so."""
+    return f"fails {check_or_expectation}"
 
 
 def _untested_title(summaries: Sequence[Summary]) -> str:

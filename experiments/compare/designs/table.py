@@ -3,11 +3,11 @@
 `run`, `sweep`, `compare`, Markdown, the page, the UI and data frames all show this one table.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple, TypeVar
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.columns import columns_of
+from splitbrain.experiments.compare.designs.columns import columns_of, failure_column_name
 from splitbrain.experiments.compare.designs.notes import notes_of
 from splitbrain.experiments.compare.designs.rows import DesignRow, rows_of
 from splitbrain.experiments.compare.designs.setting_notes import setting_notes
@@ -59,6 +59,11 @@ class DesignTable(NamedTuple):
         """The table for a screen, in which tags follow the titles. Data has none: scripts look rows up by title."""
         rows = (row._replace(title=with_tag(row.title, row.tag), tag="") for row in self.rows)
         return self._replace(rows=tuple(rows))
+
+    def without_expectations(self, texts: Collection[str]) -> DesignTable:
+        """The table without the columns that say which designs fail these."""
+        names = set(map(failure_column_name, texts))
+        return self._replace(columns=tuple(column for column in self.columns if column.name not in names))
 
     def with_rows(self, indexes: Sequence[int]) -> DesignTable:
         """The table with only these rows, in this order."""

@@ -23,7 +23,7 @@ from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.measure.users.constants import DELIVERY
 
 if TYPE_CHECKING:  # they import numpy
-    from splitbrain.experiments.measure.users.requests import Group
+    from splitbrain.experiments.measure.users.requests import Group, Groups
     from splitbrain.experiments.measure.users.totals import Selection, Totals
 
 
@@ -84,9 +84,8 @@ def _availability(sample: Sample) -> float | None:
         due = sample.counted.total + len(sample.unsent)
         return sample.counted.answered / due if due else None
     counts = totals.counts(of_open_loops, _span(sample))
-    shares = [totals.time_served(users, _span(sample)), counts.answered / counts.due if counts.due else None]
-    if users.function and any(_outages(sample)):  # its clients may have spent the outage waiting for another function
-        shares.append(totals.time_served(users._replace(function=None), _span(sample)))
+    shares = [totals.time_served(clients, _span(sample)) for clients in totals.with_same_clients(users, _span(sample))]
+    shares.append(counts.answered / counts.due if counts.due else None)
     return min((share for share in shares if share is not None), default=None)
 
 
@@ -97,12 +96,17 @@ def _refused_share(sample: Sample) -> float | None:
 
 
 def _stale_reads_share(sample: Sample) -> float | None:
-    totals, users, models = _totals(sample), _users(sample), sample.recording.models
+    totals, users = _totals(sample), _users(sample)
     if sample.phase is None and not any(users):  # with labels, it is measured only if it has a value without any
         require_judged_reads(sample)
-    reading = (group for group in totals.table.groups(*users) if group.function in READS)
-    counts = totals.counts([group for group in reading if models.get(group.workload) in STALE.models], _span(sample))
+    counts = totals.counts(groups_of_reads(sample.recording, totals.table.groups(*users)), _span(sample))
     return counts.stale / counts.ok if counts.ok else None
+
+
+def groups_of_reads(run: Recording, groups: Groups) -> Groups:
+    """Those of some groups whose reads `stale_reads_share` counts."""
+    reading = (group for group in groups if group.function in READS)
+    return tuple(group for group in reading if run.models.get(group.workload) in STALE.models)
 
 
 def _outages(sample: Sample) -> list[list[Span]]:

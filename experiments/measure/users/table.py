@@ -135,12 +135,17 @@ class Table:
 
     def served_time(self, groups: Collection[Group], spans: Sequence[Span]) -> float | None:
         """The share of a closed loop's time in which its clients were served; None if they had finished."""
+        down_ns, total_ns = self.client_time_ns(groups, spans)
+        return max(0.0, 1 - down_ns / total_ns) if total_ns else None
+
+    def client_time_ns(self, groups: Collection[Group], spans: Sequence[Span]) -> tuple[float, float]:
+        """The time in which a closed loop's clients were not served, and all their time, summed over the clients."""
         down_ns = total_ns = 0.0
         for pool in self._pools_of(groups):
             active, clients = self._activity[pool.groups]
             down_ns += clients * sum(map(pool.downtime.within_ns, spans))
             total_ns += clients * sum(active.cut(*span) for span in spans)
-        return max(0.0, 1 - down_ns / total_ns) if total_ns else None
+        return down_ns, total_ns
 
     def _pools_of(self, groups: Collection[Group]) -> list[Pool]:
         return [pool for pool in self.pools if any(group in groups for group in pool.groups)]

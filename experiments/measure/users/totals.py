@@ -55,8 +55,21 @@ class Totals:
     def time_served(self, users: Selection, span: Span) -> float | None:
         """The share of the time in which the closed loops among some users were served; None if they had finished."""
         table = self._of_function(users.function)
-        closed = [group for group in table.groups(*users) if group.workload in table.closed_loops]
-        return table.served_time(closed, [span])
+        return table.served_time(_closed_groups(table, users), [span])
+
+    def client_time_ns(self, users: Selection, spans: Sequence[Span]) -> tuple[float, float]:
+        """The two times of `time_served`, as `Table.client_time_ns` gives them."""
+        table = self._of_function(users.function)
+        return table.client_time_ns(_closed_groups(table, users), spans)
+
+    def with_same_clients(self, users: Selection, span: Span) -> list[Selection]:
+        """Some users, and if their function had an outage, those of all functions.
+
+        The clients of a closed loop may have spent that outage waiting for another function.
+        """
+        if users.function and any(self.outages(users, span)):
+            return [users, users._replace(function=None)]
+        return [users]
 
     def outages(self, users: Selection, span: Span) -> list[list[Span]]:
         """For each group among some users, the parts of its outages that lie in a span."""
@@ -102,6 +115,10 @@ class Totals:
             return self.table
         requests = {group: self.table.requests[group] for group in self.table.groups(function=function)}
         return replace(self.table, requests=requests)
+
+
+def _closed_groups(table: Table, users: Selection) -> list[Group]:
+    return [group for group in table.groups(*users) if group.workload in table.closed_loops]
 
 
 def _parts_in(span: Span, outages: Sequence[Span]) -> list[Span]:

@@ -21,14 +21,28 @@ MOST_DECODED = 8_000  # operations; for more, querying a few columns is faster, 
 
 def load_table(run: StoredRun) -> Table:
     """The table of a run. Raises StoreError if the run can't be read."""
-    metrics = run.stored_summary.metrics if run.stored_summary else {}
-    # Only metrics that include downtime have counted the stale reads of every workload.
-    is_fresh = metrics.get("stale_reads_share", 0 if "downtime_ms" in metrics else None) == 0
+    recording = recording_of_users(run)
+    return table_with(recording, {}) if _is_fresh(run) else table_of(recording)
+
+
+def recording_of_users(run: StoredRun) -> Recording:
+    """As much of a run's recording as its table needs. Raises StoreError if the run can't be read."""
+    is_fresh = _is_fresh(run)
     needs_calls = len(run.plan.parts) > 1 and not is_fresh  # they show which services share their keys
     if needs_calls or not tables.written(run.path):
-        return table_of(before_final_wait(recording_of(run)))
-    recording = before_final_wait(_of_clients(run, in_file=is_fresh and metrics.get("operations", 0) > MOST_DECODED))
-    return table_with(recording, {}) if is_fresh else table_of(recording)
+        return before_final_wait(recording_of(run))
+    in_file = is_fresh and _metrics(run).get("operations", 0) > MOST_DECODED
+    return before_final_wait(_of_clients(run, in_file=in_file))
+
+
+def _is_fresh(run: StoredRun) -> bool:
+    """Whether no read was stale. Only metrics that include downtime have counted those of every workload."""
+    metrics = _metrics(run)
+    return metrics.get("stale_reads_share", 0 if "downtime_ms" in metrics else None) == 0
+
+
+def _metrics(run: StoredRun) -> dict[str, float]:
+    return run.stored_summary.metrics if run.stored_summary else {}
 
 
 def _of_clients(run: StoredRun, *, in_file: bool) -> Recording:

@@ -18,6 +18,7 @@ from splitbrain.experiments.compare.comparison import Comparison, SidesTable
 from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.compare.words import has_numbers_of
+from splitbrain.experiments.results.decision.decision import Decision
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.views.designs.usual_numbers import NumberRow, Texts, plans_of, usual_numbers
 from splitbrain.experiments.views.tables.table import HarmRow, HarmTable, plain_rows
@@ -38,6 +39,7 @@ class ShownComparison(NamedTuple):
     gate: Gate | None
     tables: Sequence[ShownTable]
     designs: DesignScreen | None  # of three or more sides
+    decision: Decision | None = None  # if the sides have objectives
 
 
 def chosen_tables(comparison: Comparison, *, full: bool) -> list[SidesTable]:

@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.views.decision.screen import decision_markdown
 from splitbrain.experiments.views.designs.sides import ShownComparison
 from splitbrain.experiments.views.designs.texts import facts, lines_of
 from splitbrain.experiments.views.tables.markdown import (
@@ -28,7 +29,7 @@ BOLD = ("worse", "better", "changed")
 
 def comparison_markdown(shown: ShownComparison, *, full: bool, requested: bool) -> str:
     """The screen of the terminal, with all rows. The arguments are those of `comparison_view`."""
-    comparison, gate, tables, designs = shown
+    comparison, gate, tables, designs, decision = shown
     lines = [f"- {escaped(line)}" for line in facts(comparison, full=full)]
     for title, table in tables:
         if title:
@@ -45,6 +46,8 @@ def comparison_markdown(shown: ShownComparison, *, full: bool, requested: bool) 
         lines += ("", f"> **Warning:** {escaped(warning)}")
     lines += paragraphs(f"Note: {note}" for note in comparison.notes)
     lines += designs.table_markdown() if designs else paragraphs(map(bold, verdict_sentences(comparison)))
+    if decision:
+        lines += decision_markdown(decision)
     if gate and gate.command:
         lines += ("", "For more seeds:", "", indent(gate.command, "    "))
     if gate:

@@ -10,6 +10,7 @@ from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import ShortNames, has_design_table
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.decision.screen import decision_lines
 from splitbrain.experiments.views.designs.sides import ShownComparison
 from splitbrain.experiments.views.designs.texts import facts
 from splitbrain.experiments.views.periods.lines import period_lines
@@ -28,13 +29,13 @@ MOST_NOTES = 2  # on the first screen; `--full` prints all
 
 
 def comparison_view(out: Console, shown: ShownComparison, *, full: bool, requested: bool) -> None:
-    """Print one screen that ends with the sentence on two sides, or the table of more, and with the gate.
+    """Print one screen that ends with the sentence on two sides, or the table of more, the decision and the gate.
 
     Args:
         full: add all cells and rows, each window's users, intervals, percentiles, and all that differs.
         requested: the user chose the metrics, so print those of two sides with their intervals.
     """
-    comparison, gate, tables, screen = shown
+    comparison, gate, tables, screen, decision = shown
     width = whole_width(out)
     print_lines(out, _wrapped(facts(comparison, full=full), width))
     for title, table in tables:
@@ -54,6 +55,8 @@ def comparison_view(out: Console, shown: ShownComparison, *, full: bool, request
         ending = screen.table_lines(width)
     else:
         ending = list(_wrapped(verdict_sentences(comparison), width, "bold"))
+    if decision:
+        ending += decision_lines(decision, width)
     print_lines(out, (Text(), *caveats, *ending, *_gate_lines(gate, width)))
 
 

@@ -70,7 +70,7 @@ def print_screen(
     setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)
     descriptions = [" ".join(text.split()) for text in results.descriptions]
     remarks = [
-        *problem_lines(variants, together, has_table=ending.is_table),
+        *problem_lines(variants, together, ending),
         *more,
         *_commands(done, group, total, width),
     ]
@@ -104,7 +104,7 @@ def print_screen(
             parts.append(strips_in(has_leaders=strip_form < Form.NO_LEADERS, is_brief=strip_form >= Form.ONE_STRIP))
         parts += [
             table(has_context=has_context and is_few),
-            [*(as_expected_lines(variants, together) if has_context else ()), *remarks],
+            [*(as_expected_lines(variants, together, ending) if has_context else ()), *remarks],
             answer,
         ]
         return _joined(parts)

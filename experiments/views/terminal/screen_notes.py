@@ -25,7 +25,7 @@ from splitbrain.experiments.results.overview.check_results import (
     check_results,
     worst_result,
 )
-from splitbrain.experiments.results.overview.expectations import expectation_words, references
+from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.results import expectation_results, named_metrics
 from splitbrain.experiments.results.store.summary import untested_line
@@ -33,6 +33,7 @@ from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.claim_words import measured_text, verdict_text
 from splitbrain.experiments.views.tables.layout import text_lines
+from splitbrain.experiments.views.terminal.ending import NO_ENDING, Ending
 from splitbrain.experiments.views.terminal.fitting import COLUMNS, Lines
 from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW
 
@@ -57,20 +58,22 @@ def heading(title: str, verdict: str, cases: Iterable[Sequence[Run]], width: int
     return [*text_lines(title, width, "bold"), result]
 
 
-def met_lines(runs: Sequence[Run], together: GroupJudgement, *, is_full: bool = False) -> list[str]:
-    """The expectations that passed wherever they apply. Many are only counted, unless `is_full`."""
+def met_lines(
+    runs: Sequence[Run], together: GroupJudgement, ending: Ending = NO_ENDING, *, is_full: bool = False
+) -> list[str]:
+    """The expectations that passed wherever they apply, unless a decision has them. Many are only counted."""
     results = expectation_results(summary for _, summary in runs)
     texts = [text for text, of_runs in results.items() if worst_result(of_runs) == PASSED]
     texts += [line.text for line in together.expected if line.holds is True]
-    met = dict.fromkeys(map(expectation_words, texts))
+    met = dict.fromkeys(expectation_words(text) for text in texts if text not in ending.decided_limits)
     if len(met) > MOST_MET and not is_full:
         return [f"{counted(len(met), 'expectation')} passed"]
     return [f"expect: {words}: {PASSED}" for words in met]
 
 
-def as_expected_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
+def as_expected_lines(variants: ByVariant, together: GroupJudgement, ending: Ending = NO_ENDING) -> Lines:
     """The met expectations, and why expected failures happened."""
-    yield from met_lines(list(chain.from_iterable(variants.values())), together)
+    yield from met_lines(list(chain.from_iterable(variants.values())), together, ending)
     expected = _once(
         (where, _failure(run, one, is_brief=True))
         for where, run, one in _broken(variants)
@@ -80,14 +83,10 @@ def as_expected_lines(variants: ByVariant, together: GroupJudgement) -> Lines:
         yield from (f"as expected: {text}" for text in expected)
 
 
-def problem_lines(variants: ByVariant, together: GroupJudgement, *, has_table: bool = False) -> Lines:
-    """The claims, why runs are not ok, and the warnings. No screen is too small for these.
-
-    Args:
-        has_table: the table of designs follows, which has the failed limits with their values.
-    """
+def problem_lines(variants: ByVariant, together: GroupJudgement, ending: Ending = NO_ENDING) -> Lines:
+    """The claims, why runs are not ok, and the warnings. No screen is too small for these."""
     yield from _claims(together.claims)
-    yield from (line for text in _failures(variants, together, has_table=has_table) for line in text.split())
+    yield from (line for text in _failures(variants, together, ending) for line in text.split())
     runs = list(chain.from_iterable(variants.values()))
     untested = untested_line(untested_in(runs))
     notes, remarks = _note_lines(variants, _notes), remark_lines(variants)
@@ -97,28 +96,13 @@ def problem_lines(variants: ByVariant, together: GroupJudgement, *, has_table: b
     yield from (Text(line, style=YELLOW) for line in (untested, _ran_out(variants), *shown) if line)
 
 
-def _failures(variants: ByVariant, together: GroupJudgement, *, has_table: bool) -> Iterator[Text]:
+def _failures(variants: ByVariant, together: GroupJudgement, ending: Ending) -> Iterator[Text]:
     """What did not pass, by its first run in each variant. Only the first failed check has its operations."""
-    found = sorted(_broken(variants), key=lambda one: one[2].outcome != FAILED)
+    found = sorted(_broken(variants, ending), key=lambda one: one[2].outcome != FAILED)
     unexpected = [one for one in found if one[2].outcome != EXPECTED_FAILURE]
-    if has_table:
-        unexpected = [(where, run, result) for where, run, result in unexpected if not _is_plain_miss(result, run)]
     texts = _once((where, _failure(run, one, is_brief=index > 0)) for index, (where, run, one) in enumerate(unexpected))
-    texts += [broken.text for broken in unmet(together.expected, {})]
+    texts += [broken.text for broken in unmet(ending.undecided(together).expected, {})]
     yield from (Text(text, style="" if together.ok else RED) for text in first_few(texts, MOST_FAILURES, "results"))
-
-
-def _is_plain_miss(result: CheckResult, run: Run) -> bool:
-    """Whether it is a limit that a metric's value misses. Any other failure has a reason that no table shows."""
-    for line in run.summary.expect:
-        if (
-            line.holds is False
-            and not line.reason
-            and len(references(line.text)) == 1
-            and line.text.endswith(result.name)
-        ):
-            return True
-    return False
 
 
 def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
@@ -132,7 +116,7 @@ def _once(texts: Iterable[tuple[str, str]], *, unless_in: int = 0) -> list[str]:
     ]
 
 
-def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, CheckResult]]:
+def _broken(variants: ByVariant, ending: Ending = NO_ENDING) -> Iterator[tuple[str, Run, CheckResult]]:
     """Each result that is not a pass, with its first run in each variant and the words that name that run.
 
     An unknown result comes only once, since the table says which variants have it.
@@ -144,6 +128,8 @@ def _broken(variants: ByVariant) -> Iterator[tuple[str, Run, CheckResult]]:
             results = check_results(summary.verdicts, summary.expect, ok=summary.ok)
             unknown = (check for check in results if check.outcome == UNKNOWN)
             for broken in dict.fromkeys((*all_broken(summary), *unknown)):
+                if ending.has_decided(broken):
+                    continue
                 key = (broken.name, broken.outcome, "" if broken.outcome == UNKNOWN else variant)
                 found.setdefault(key, []).append((variant, run, broken))
     for (variant, run, broken), *others in found.values():

@@ -77,10 +77,10 @@ def print_survival(
         print_lines(out, [*ending.block_lines(width), ""])
     else:
         print_lines(out, (table_lines if is_full else fitted_lines)(harms, width, words.heads(table)))
-    print_wrapped([*_problems(table), *unmet_lines(together), *words.left_out(table)])
+    print_wrapped([*_problems(table, ending), *unmet_lines(ending.undecided(together)), *words.left_out(table)])
     limits = list(_limits(table))
     print_wrapped(limits if is_full else first_few(limits, MOST_LIMITS, "notes"))
-    print_wrapped(met_lines(table.runs, together, is_full=is_full))
+    print_wrapped(met_lines(table.runs, together, ending, is_full=is_full))
     if harms is None:
         print_lines(out, [*commands, "", *ending.lines(width)])
         return
@@ -125,14 +125,14 @@ def _named_runs(table: Survival) -> Iterator[tuple[str, Summary]]:
         yield from ((f"{design} under {plan.scenario.name}", run) for plan, run in runs if plan.scenario)
 
 
-def _problems(table: Survival) -> Iterator[str]:
+def _problems(table: Survival, ending: Ending) -> Iterator[str]:
     """Why runs are not ok: each check and expectation, with the first run in which it did not pass."""
     found: dict[str, list[str]] = {}
     for where, run in _named_runs(table):
         if run.ok:
             continue
         for broken in all_broken(run.beside_harms):
-            if broken.outcome != EXPECTED_FAILURE:
+            if broken.outcome != EXPECTED_FAILURE and not ending.has_decided(broken):
                 found.setdefault(broken.headline, []).append(f"{where}: {broken.because}")
     yield from (f"{headline} in {counted(len(runs), 'run')}; {runs[0]}" for headline, runs in found.items())
 

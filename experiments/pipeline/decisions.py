@@ -1,0 +1,76 @@
+"""Decides which designs meet their expectations, and counts the error budgets that a view shows."""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from typing import Literal, TypeAlias
+
+from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.designs.of_group import designs_of
+from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.sides.titles import name_sides
+from splitbrain.experiments.results.decision.budget import Budget, allowed_share
+from splitbrain.experiments.results.decision.decision import Decision, Result, decide
+from splitbrain.experiments.results.decision.objectives import objectives_of
+from splitbrain.experiments.results.harms.runs import runs_with_summaries
+from splitbrain.experiments.results.store import StoredRun
+from splitbrain.experiments.results.store.derived import remembered_of_summaries
+from splitbrain.experiments.results.store.lost import lost_runs
+
+Budgets: TypeAlias = Literal["missed", "all"]
+"""The results that get their budget. Each reads the history of a run."""
+
+
+def decision_of_group(runs: Sequence[StoredRun], budgets: Budgets) -> Decision | None:
+    """The decision between the designs of one `run` or `sweep`. A group that lacks runs has none."""
+    if not any(objectives_of(run.plan) for run in runs) or lost_runs(runs):
+        return None
+    return decision_of(designs_of([run for run in runs if run.state == "complete"]), budgets)
+
+
+def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision | None:
+    """The decision between the sides. There is none if they lack runs, or are one design on two fabrics."""
+    if comparison.lost or compared_fabrics(comparison):
+        return None
+    assert comparison.names is not None  # only the parts of a comparison have none
+    sides = [comparison.sides[index] for index in comparison.names.order]
+    return _decision({side.title: comparison.runs[side.letter] for side in sides}, budgets)
+
+
+def decision_of(sides: Sequence[Runs], budgets: Budgets) -> Decision | None:
+    """The decision between some sides, which lack no run. They get the names and the order of the table of designs."""
+    names = name_sides(sides)
+    return _decision({names.screen_titles[index]: sides[index].runs for index in names.order}, budgets)
+
+
+def _decision(runs_by_side: Mapping[str, Sequence[StoredRun]], budgets: Budgets) -> Decision | None:
+    """A side with several variants has a design for each, as in `main: raft`."""
+    runs_by_design = {}
+    for title, runs in runs_by_side.items():
+        designs = designs_of(runs)
+        names = [f"{title}: {name}" for name in name_sides(designs).titles] if len(designs) > 1 else [title]
+        for name, design in zip(names, designs, strict=True):
+            runs_by_design[name] = runs_with_summaries(design.runs)
+    decision = decide(runs_by_design)
+    if decision is None:
+        return None
+    with_budgets = []
+    for judged in decision.designs:
+        results = {text: _with_budget(result, budgets) for text, result in judged.results.items()}
+        with_budgets.append(judged._replace(results=results))
+    return decision._replace(designs=with_budgets)
+
+
+def _with_budget(result: Result, budgets: Budgets) -> Result:
+    is_wanted = budgets == "all" or result.holds is False
+    if not is_wanted or allowed_share(result.line) is None or result.worst.value is None:
+        return result
+    count = partial(_count_budget, result)
+    budget = remembered_of_summaries([result.worst.run], ("budget", result.line.text), Budget | None, count)
+    return result._replace(budget=budget)
+
+
+def _count_budget(result: Result) -> Budget | None:
+    from splitbrain.experiments.pipeline.budgets import budget_of  # lazy: it imports numpy, and the cache may have it
+
+    return budget_of(result.line, result.worst.run)
