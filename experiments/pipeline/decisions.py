@@ -1,18 +1,19 @@
 """Decides which designs meet their expectations, and counts the error budgets that a view shows."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 from typing import Literal, TypeAlias
 
 from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.of_group import designs_of
+from splitbrain.experiments.compare.designs.table import short_names_of
 from splitbrain.experiments.compare.sides.pairing import Runs
-from splitbrain.experiments.compare.sides.titles import name_sides
+from splitbrain.experiments.compare.sides.titles import Names, name_sides
 from splitbrain.experiments.results.decision.budget import Budget, allowed_share
 from splitbrain.experiments.results.decision.decision import Decision, Result, decide
 from splitbrain.experiments.results.decision.objectives import objectives_of
-from splitbrain.experiments.results.harms.runs import runs_with_summaries
+from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
 from splitbrain.experiments.results.store.lost import lost_runs
@@ -33,32 +34,40 @@ def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision
     if comparison.lost or compared_fabrics(comparison):
         return None
     assert comparison.names is not None  # only the parts of a comparison have none
-    sides = [comparison.sides[index] for index in comparison.names.order]
-    return _decision({side.title: comparison.runs[side.letter] for side in sides}, budgets)
+    return _decision([comparison.runs[side.letter] for side in comparison.sides], comparison.names, budgets)
 
 
 def decision_of(sides: Sequence[Runs], budgets: Budgets) -> Decision | None:
     """The decision between some sides, which lack no run. They get the names and the order of the table of designs."""
-    names = name_sides(sides)
-    return _decision({names.screen_titles[index]: sides[index].runs for index in names.order}, budgets)
+    return _decision([side.runs for side in sides], name_sides(sides), budgets)
 
 
-def _decision(runs_by_side: Mapping[str, Sequence[StoredRun]], budgets: Budgets) -> Decision | None:
-    """A side with several variants has a design for each, as in `main: raft`."""
+def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budgets) -> Decision | None:
     runs_by_design = {}
-    for title, runs in runs_by_side.items():
-        designs = designs_of(runs)
-        names = [f"{title}: {name}" for name in name_sides(designs).titles] if len(designs) > 1 else [title]
-        for name, design in zip(names, designs, strict=True):
-            runs_by_design[name] = runs_with_summaries(design.runs)
+    for index in names.order:
+        runs_by_design |= _designs_of_side(names.screen_titles[index], sides[index])
     decision = decide(runs_by_design)
     if decision is None:
         return None
+    if len(runs_by_design) == len(sides):
+        corner, short_names = short_names_of(names.screen_titles, names.settings)
+        decision = decision._replace(
+            corner=corner, short_names=dict(zip(names.screen_titles, short_names, strict=True))
+        )
     with_budgets = []
     for judged in decision.designs:
         results = {text: _with_budget(result, budgets) for text, result in judged.results.items()}
         with_budgets.append(judged._replace(results=results))
     return decision._replace(designs=with_budgets)
+
+
+def _designs_of_side(title: str, runs: Sequence[StoredRun]) -> dict[str, list[Run]]:
+    """A side with several variants has a design for each, as in `main: raft`."""
+    designs = designs_of(runs)
+    if len(designs) == 1:
+        return {title: runs_with_summaries(runs)}
+    named = zip(name_sides(designs).titles, designs, strict=True)
+    return {f"{title}: {name}": runs_with_summaries(design.runs) for name, design in named}
 
 
 def _with_budget(result: Result, budgets: Budgets) -> Result:

@@ -7,6 +7,7 @@ notebook/   data frames and plots
 report/     self-contained HTML pages and their charts
 exporters/  the formats of other tools: Prometheus, Grafana, traces and more
 designs/    the tables of a comparison, and its JSON
+decision/   which designs meet the expectations, and their error budgets
 blocks/     for many designs, a table of numbers for each period or scenario
 scenarios/  the words and the layout of the table of scenarios
 periods/    those of the table of periods

@@ -41,19 +41,7 @@ class DesignTable(NamedTuple):
 
     @property
     def short_names(self) -> ShortNames:
-        """The names that views give the rows: their titles, or only the values in them.
-
-        `nodes=3 fsync=100ms` becomes `3/100ms`, below the corner `nodes/fsync`. That happens if the titles consist of
-        all settings and nothing else, and either there is only one setting or some title is long.
-        """
-        titles = tuple(row.title for row in self.rows)
-        words_by_row = zip(*(setting.words for setting in self.settings), strict=True)
-        is_by_settings = titles == tuple(map(" ".join, words_by_row))
-        if is_by_settings and (len(self.settings) == 1 or max(map(len, titles)) > LONGEST_TITLE):
-            texts_by_row = zip(*(setting.texts for setting in self.settings), strict=True)
-            corner = "/".join(setting.title for setting in self.settings)
-            return ShortNames(corner, tuple(map(_joined_values, texts_by_row)))
-        return ShortNames("", titles)
+        return short_names_of([row.title for row in self.rows], self.settings)
 
     def with_tags(self) -> DesignTable:
         """The table for a screen, in which tags follow the titles. Data has none: scripts look rows up by title."""
@@ -101,6 +89,21 @@ class DesignTable(NamedTuple):
             "best": [name for name, value in values.items() if value.is_best],
             "outcome": row.outcome,
         }
+
+
+def short_names_of(titles: Sequence[str], settings: Sequence[Setting]) -> ShortNames:
+    """The names that views give the rows of a table: their titles, or only the values in them.
+
+    `nodes=3 fsync=100ms` becomes `3/100ms`, below the corner `nodes/fsync`. That happens if the titles consist of
+    all settings and nothing else, and either there is only one setting or some title is long.
+    """
+    words_by_row = zip(*(setting.words for setting in settings), strict=True)
+    is_by_settings = list(titles) == list(map(" ".join, words_by_row))
+    if is_by_settings and (len(settings) == 1 or max(map(len, titles)) > LONGEST_TITLE):
+        texts_by_row = zip(*(setting.texts for setting in settings), strict=True)
+        corner = "/".join(setting.title for setting in settings)
+        return ShortNames(corner, tuple(map(_joined_values, texts_by_row)))
+    return ShortNames("", tuple(titles))
 
 
 def _joined_values(texts: Sequence[str]) -> str:

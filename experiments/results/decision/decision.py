@@ -74,6 +74,8 @@ class Decision(NamedTuple):
     objectives: Sequence[str]  # their texts without the names of variants, in the order of the file
     designs: Sequence[JudgedDesign]  # those that are accepted come first
     unjudged: Sequence[str]  # the names of the designs to which no objective applies
+    corner: str = ""  # `nodes/fsync`, if a table names the designs by their values alone
+    short_names: Mapping[str, str] = {}  # then `3/1ms` for `nodes=3 fsync=1ms`
 
     @property
     def accepted(self) -> list[JudgedDesign]:

@@ -30,7 +30,12 @@ def decision_markdown(decision: Decision) -> Iterator[str]:
         yield from ("", escaped(heading), "", *(f"- {escaped(text)}" for text in texts))
     table = words.decision_table(decision)
     rows = [[row.name, *map(_markdown_cell, row.cells)] for row in table.rows]
-    yield from ("", bold(words.decision_sentence(decision)), "", *markdown_table(["design", *table.heads], rows))
+    yield from (
+        "",
+        bold(words.decision_sentence(decision)),
+        "",
+        *markdown_table([table.corner or "design", *table.heads], rows),
+    )
     yield from paragraphs(table.notes)
 
 
@@ -48,7 +53,7 @@ def _spent_budgets(decision: Decision) -> Iterator[tuple[str, list[str]]]:
 
 def _table_lines(table: words.DecisionTable, width: int) -> list[Text]:
     names = [[Text(row.name, "green" if row.is_accepted else "")] for row in table.rows]
-    columns = [Column(Text(), names, wraps_to=CELL_WIDTH, indent=" ")]
+    columns = [Column(Text(table.corner, "dim"), names, wraps_to=width // 2, indent=" ")]
     for index, head in enumerate(table.heads):
         cells = [_phrases(row.cells[index]) for row in table.rows]
         columns.append(Column(Text(head, "dim"), cells, wraps_to=CELL_WIDTH))

@@ -52,6 +52,7 @@ class DecisionTable(NamedTuple):
     heads: list[str]  # of the cells
     rows: list[Row]
     notes: list[str]
+    corner: str  # stands above the names, if these are only the values of settings
 
 
 def decision_sentence(decision: Decision) -> str:
@@ -70,9 +71,9 @@ def decision_table(decision: Decision) -> DecisionTable:
         cells = [_cell(design.results.get(text)) for text in decision.objectives]
         if has_checks:
             cells.append(_checks_cell(design))
-        rows.append(Row(design.name, design.is_accepted, cells))
+        rows.append(Row(decision.short_names.get(design.name, design.name), design.is_accepted, cells))
     heads = [expectation_words(text) for text in decision.objectives]
-    return DecisionTable([*heads, CHECKS] if has_checks else heads, rows, list(_notes(decision)))
+    return DecisionTable([*heads, CHECKS] if has_checks else heads, rows, list(_notes(decision)), decision.corner)
 
 
 def _cell(result: Result | None) -> Cell:
