@@ -1,15 +1,18 @@
 """Decides which designs meet their expectations, and counts the error budgets that a view shows."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Literal, TypeAlias
 
 from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs.of_group import designs_of
 from splitbrain.experiments.compare.designs.table import short_names_of
-from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.compare.sides.pairing import Runs, sides_by
 from splitbrain.experiments.compare.sides.titles import Names, name_sides
+from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.define.plan.plan import matrix_label
+from splitbrain.experiments.define.plan.scenarios import design_of, has_fault_variants
+from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.results.decision.budget import Budget, allowed_share
 from splitbrain.experiments.results.decision.decision import Decision, Result, decide
 from splitbrain.experiments.results.decision.objectives import objectives_of
@@ -26,7 +29,8 @@ def decision_of_group(runs: Sequence[StoredRun], budgets: Budgets) -> Decision |
     """The decision between the designs of one `run` or `sweep`. A group that lacks runs has none."""
     if not any(objectives_of(run.plan) for run in runs) or lost_runs(runs):
         return None
-    return decision_of(designs_of([run for run in runs if run.state == "complete"]), budgets)
+    complete = [run for run in runs if run.state == "complete"]  # a resumed sweep has repeated the others
+    return decision_of(sides_by(complete, _design_name_among(complete)), budgets)
 
 
 def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision | None:
@@ -43,9 +47,10 @@ def decision_of(sides: Sequence[Runs], budgets: Budgets) -> Decision | None:
 
 
 def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budgets) -> Decision | None:
+    design_name = _design_name_among([run for runs in sides for run in runs])
     runs_by_design = {}
     for index in names.order:
-        runs_by_design |= _designs_of_side(names.screen_titles[index], sides[index])
+        runs_by_design |= _titled_designs(names.screen_titles[index], sides_by(sides[index], design_name))
     decision = decide(runs_by_design)
     if decision is None:
         return None
@@ -61,13 +66,17 @@ def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budge
     return decision._replace(designs=with_budgets)
 
 
-def _designs_of_side(title: str, runs: Sequence[StoredRun]) -> dict[str, list[Run]]:
+def _design_name_among(runs: Sequence[StoredRun]) -> Callable[[Plan], str]:
+    """What tells the designs of some runs apart. Seeds, scenarios and variants that differ only in faults don't."""
+    if has_fault_variants([run.plan for run in runs]):
+        return lambda plan: matrix_label(plan.matrix)
+    return lambda plan: design_of(without_seed_axis(plan))
+
+
+def _titled_designs(side_title: str, designs: Sequence[Runs]) -> dict[str, list[Run]]:
     """A side with several variants has a design for each, as in `main: raft`."""
-    designs = designs_of(runs)
-    if len(designs) == 1:
-        return {title: runs_with_summaries(runs)}
-    named = zip(name_sides(designs).titles, designs, strict=True)
-    return {f"{title}: {name}": runs_with_summaries(design.runs) for name, design in named}
+    titles = [f"{side_title}: {title}" for title in name_sides(designs).titles] if len(designs) > 1 else [side_title]
+    return {title: runs_with_summaries(design.runs) for title, design in zip(titles, designs, strict=True)}
 
 
 def _with_budget(result: Result, budgets: Budgets) -> Result:
