@@ -1,6 +1,7 @@
 """The decision equals the runs' own expectations, and each error budget equals SQL over the history."""
 
 import random
+import re
 from collections import Counter
 
 import pytest
@@ -12,6 +13,7 @@ from support.stores.listing import runs
 from splitbrain.experiments.results.harms.runs import Run
 
 PERCENTILES = {"latency_p50_ms": 0.5, "latency_p95_ms": 0.05, "latency_p99_ms": 0.01, "latency_max_ms": 0}
+NO_LIMIT = "answered=|op=.*service="  # a file can't name these, or only the functions of its workloads
 SMALL_DESIGNS = [
     {"system": "raft"},
     {"system": {"raft": {"reads": "stale"}}},
@@ -24,7 +26,7 @@ LINES = [
     "300ms >= latency_p50_ms[op=write]",
     "availability[region=eu-west-1,during=hit] > 50%",
     "stale_reads_share == 0",
-    "elections <= 2",  # Dynamo has no value, which is a miss
+    "latency_p99_9_ms < 1s",  # it has no value with so few requests, which is a miss
     "failed <= operations / 10",
     "availability >= 90% in 50% of runs",
     "latency_p99_ms < 500ms in some run",
@@ -91,7 +93,7 @@ def draw_limits(rng, metrics):
     """Limits on metrics that a run has, with any labels. Each comes with the share of bad requests that it allows."""
     limits = {}
     for metric in ("availability", "stale_reads_share", *PERCENTILES):
-        names = [name for name in metrics if name.partition("[")[0] == metric and "answered=" not in name]
+        names = [name for name in metrics if name.partition("[")[0] == metric and not re.search(NO_LIMIT, name)]
         for name in rng.sample(names, min(3, len(names))) + [metric] * (metric in metrics):
             if metric in PERCENTILES:
                 if rng.random() < 0.3:
@@ -136,6 +138,8 @@ def judge_budgets(seed, folder):
     run_file(file, folder / "first")
     (first,) = runs(folder / "first" / "runs")
     limits = draw_limits(random.Random(f"limits {seed}"), first.summary.metrics)
+    if not limits:  # all requests were due in the warm-up
+        return Counter()
     run_file(file | {"variants": {"a": {}, "b": {}}, "expect": list(limits)}, folder / "both")
     store = folder / "both" / "runs"
     (design, _) = command("show", "@last-group", "--json", store=store).document["decision"]["designs"]

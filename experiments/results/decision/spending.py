@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 import numpy as np
+from msgspec.structs import replace
 
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import SERVICE
@@ -20,7 +21,7 @@ from splitbrain.experiments.measure.recording.services import by_service
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column
 from splitbrain.experiments.measure.users.requests import Groups
-from splitbrain.experiments.measure.users.spans import clipped, covers
+from splitbrain.experiments.measure.users.spans import covers
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.totals import Selection, Totals
 from splitbrain.experiments.results.decision.budget import Count, Unit
@@ -46,57 +47,44 @@ class Spending(NamedTuple):
 
 def spending_of(limit: Limit, run: StoredRun, periods: Sequence[RunPeriod]) -> Spending:
     """Count a limit that has an `allowed_share`, in a run that has a value for it. Raises StoreError."""
-    recording = _recording_for(limit, run)
-    # Finding the stale reads takes longer than all the rest.
-    needs_stale_reads = limit.metric.name == STALE.name and periods[0].run.summary.metrics[limit.name] > 0
-    table = table_of(recording) if needs_stale_reads else table_with(recording, {})
-    selected = _SelectedRequests(limit, recording, table, periods=periods)
-    if limit.metric.name == AVAILABILITY.name:
-        return selected.unavailable()
-    if limit.metric.name == STALE.name:
-        return selected.stale()
-    return selected.too_slow()
-
-
-def _recording_for(limit: Limit, run: StoredRun) -> Recording:
-    """The clients' part of a run; or with the label `service`, all requests to that service."""
     if service := MetricName.parse(limit.name).get(SERVICE):
-        return by_service(before_final_wait(recording_of(run)))[service]
-    return recording_of_users(run)
+        recording = by_service(before_final_wait(recording_of(run)))[service]
+    else:
+        recording = recording_of_users(run)
+    counter = _Counter(limit, recording, periods)
+    if limit.metric.name == AVAILABILITY.name:
+        return counter.unavailable()
+    if limit.metric.name == STALE.name:
+        return counter.stale()
+    return counter.too_slow()
 
 
-class _SelectedRequests:
-    """The requests of one run that the labels of a limit select."""
+class _Counter:
+    """Counts the requests of one recording that the labels of a limit select."""
 
-    def __init__(self, limit: Limit, recording: Recording, table: Table, *, periods: Sequence[RunPeriod]) -> None:
+    def __init__(self, limit: Limit, recording: Recording, periods: Sequence[RunPeriod]) -> None:
         name = MetricName.parse(limit.name)
-        self._limit, self._recording, self._table, self._periods = limit, recording, table, periods
+        self._limit, self._recording, self._periods = limit, recording, periods
         self._users = Selection(name.get("region"), name.get("workload"), name.get("op"))
         phases = measured_phases(recording)
-        self._phase = next((phases[label] for label in name.labels if label in phases), self._table.span)
-        self._requests = self._with_counted_times().where_due(self._phase)
-
-    def _with_counted_times(self) -> Requests:
-        # Evidence leaves out a request for which nobody waited, as if its caller crashed. A metric counts it as failed.
-        by_group = self._table.requests
-        awaited = {group: rows._replace(served=rows.served & rows.answered) for group, rows in by_group.items()}
-        evidence = evidence_of_requests(self._recording, self._table, awaited, {})
-        return measured_requests(evidence, self._periods[0].run.intervals, ())
+        self._phase = next((phases[label] for label in name.labels if label in phases), None)
 
     def unavailable(self) -> Spending:
         """Like `availability`, it takes the worse of the share of requests and the share of a closed loop's time."""
-        groups = self._table.groups(*self._users)
-        requests = self._of(tuple(group for group in groups if group.workload not in self._table.closed_loops))
-        spendings = [self._by_period("requests", requests, bad=requests.failed, total=requests.due)]
-        if any(group.workload in self._table.closed_loops for group in groups):
-            totals = Totals(self._table, self._table.requests)
-            for users in totals.with_same_clients(self._users, self._phase):
-                spendings.append(self._time_down(totals, users))
+        table = table_with(self._recording, {})
+        groups = table.groups(*self._users)
+        of_open_loops = tuple(group for group in groups if group.workload not in table.closed_loops)
+        if of_open_loops == groups:
+            return self._failed(self._all_requests())
+        spendings = [self._failed(self._requests(table, of_open_loops))]
+        totals, span = Totals(table, table.requests), self._phase or table.span
+        for users in totals.with_same_clients(self._users, span):
+            spendings.append(self._time_down(totals, users, span))
         return max(spendings, key=lambda spending: spending.bad_share)
 
     def too_slow(self) -> Spending:
         """A request without an answer is too slow, unless the limit is only on the answers."""
-        requests = self._of(self._table.groups(*self._users))
+        requests = self._all_requests()
         waits_ms, answers = requests.waits_ns / MS, requests.due - requests.failed
         is_slow = waits_ms >= self._limit.bound if self._limit.operator == "<" else waits_ms > self._limit.bound
         slow_answers = np.where(is_slow, answers, 0)
@@ -105,29 +93,43 @@ class _SelectedRequests:
         return self._by_period("requests", requests, bad=slow_answers + requests.failed, total=requests.due)
 
     def stale(self) -> Spending:
-        reads = self._of(groups_of_reads(self._recording, self._table.groups(*self._users)))
+        has_stale_reads = self._periods[0].run.summary.metrics[self._limit.name] > 0  # finding them takes long
+        table = table_of(self._recording) if has_stale_reads else table_with(self._recording, {})
+        reads = self._requests(table, groups_of_reads(self._recording, table.groups(*self._users)))
         successful = reads.where(reads.errors == 0)
         return self._by_period("reads", successful, bad=successful.stale, total=successful.answered)
 
-    def _of(self, groups: Groups) -> Requests:
-        is_chosen = np.array([group in groups for group in self._table.requests], bool)
-        return self._requests.where(is_chosen[self._requests.groups])
+    def _all_requests(self) -> Requests:
+        """With the calls that services made after the clients had stopped, which a metric of the history counts too."""
+        recording = self._recording
+        if recording.whole:
+            recording = replace(recording, duration_ns=recording.end_ns)
+        table = table_with(recording, {})
+        return self._requests(table, table.groups(*self._users))
+
+    def _requests(self, table: Table, groups: Groups) -> Requests:
+        """Those of some groups that were due in the limit's phase, each with a time that lies in a period."""
+        # Evidence leaves out a request for which nobody waited, as if its caller crashed. A metric counts it as failed.
+        awaited = {group: rows._replace(served=rows.served & rows.answered) for group, rows in table.requests.items()}
+        intervals = self._periods[0].run.intervals
+        requests = measured_requests(evidence_of_requests(self._recording, table, awaited, {}), intervals, ())
+        requests = requests._replace(counted_ns=requests.counted_ns.clip(max=intervals[-1].span.end_ns - 1))
+        is_of_groups = np.array([group in groups for group in awaited], bool)[requests.groups]
+        return requests.where(is_of_groups & covers([self._phase or table.span], requests.due_ns))
+
+    def _failed(self, requests: Requests) -> Spending:
+        return self._by_period("requests", requests, bad=requests.failed, total=requests.due)
 
     def _by_period(self, unit: Unit, requests: Requests, *, bad: Column, total: Column) -> Spending:
         counts = []
         for period in self._periods:
-            is_inside = covers(period.spans, requests.counted_ns)
+            is_inside = period.covers(requests.counted_ns)
             counts.append(Count(int(bad[is_inside].sum()), int(total[is_inside].sum())))
         return Spending(unit, counts)
 
-    def _time_down(self, totals: Totals, users: Selection) -> Spending:
+    def _time_down(self, totals: Totals, users: Selection, span: Span) -> Spending:
         counts = []
         for period in self._periods:
-            down_ns, total_ns = totals.client_time_ns(users, _parts_in(self._phase, period.spans))
+            down_ns, total_ns = totals.client_time_ns(users, period.parts_of(span))
             counts.append(Count(down_ns / SECOND, total_ns / SECOND))
         return Spending("client seconds", counts)
-
-
-def _parts_in(phase: Span, spans: Sequence[Span]) -> list[Span]:
-    parts = (clipped(span, phase) for span in spans)
-    return [part for part in parts if part.begin_ns < part.end_ns]

@@ -59,9 +59,6 @@ class Requests(NamedTuple):
     def during(self, span: Span) -> Requests:
         return self.where(self.is_during(span))
 
-    def where_due(self, span: Span) -> Requests:
-        return self.where((span.begin_ns <= self.due_ns) & (self.due_ns < span.end_ns))
-
     @property
     def ended_ns(self) -> Column:
         return self.due_ns + self.waits_ns
