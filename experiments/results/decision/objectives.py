@@ -27,7 +27,7 @@ class Limit(NamedTuple):
 
 def is_objective(line: expect.Expectation) -> bool:
     """Whether an expectation says what one design must achieve. Others compare designs, or expect a failure."""
-    compares_designs = any(reference.variant for reference in line.references)
+    compares_designs = len({reference.variant for reference in line.references}) > 1
     return not compares_designs and not expects_failure(line)
 
 
@@ -35,9 +35,15 @@ def objectives_of(plan: Plan) -> list[expect.Expectation]:
     """The objectives that apply to a run, with those that must hold only in a share of the runs."""
     objectives = []
     for line in map(parsed, (*plan.expect, *plan.group_expect)):
-        if line and is_objective(line) and (not line.variants or plan.variant in line.variants):
+        if line and is_objective(line) and _applies(line, plan.variant):
             objectives.append(line)
     return objectives
+
+
+def _applies(line: expect.Expectation, variant: str | None) -> bool:
+    """A line may name its variants before a colon, or its only one before each metric."""
+    named = line.variants or [reference.variant for reference in line.references if reference.variant]
+    return not named or variant in named
 
 
 def limit_of(line: expect.Expectation) -> Limit | None:

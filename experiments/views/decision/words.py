@@ -93,10 +93,10 @@ def value_text(result: Result) -> str:
     if worst.value == inf:
         return f"{share_text(unanswered_share(result.line, worst.run), DIGITS[0])} unanswered"
     is_bound = is_lower_bound(limit.name, worst.run.summary.metrics)
-    return bounded(_beside_limit(worst.value, limit), is_bound=is_bound)
+    return bounded(beside_limit(worst.value, limit), is_bound=is_bound)
 
 
-def _beside_limit(value: float, limit: Limit) -> str:
+def beside_limit(value: float, limit: Limit) -> str:
     """97.98% must not be shown as 98% under a limit of 98%."""
     unit = metric_definition(limit.name).unit
     for digits in DIGITS:
