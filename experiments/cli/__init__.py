@@ -85,7 +85,7 @@ HELP = {  # kept here, so that --help need not import the commands
     "why": "Show what each fault caused, and try changes that may help.",
     "validate": "Check an experiment file, and list all its mistakes.",
     "sweep": "Run an experiment over a grid of parameters and seeds.",
-    "tip": "Find the smallest trigger after which a service does not recover.",
+    "tip": "Find the smallest trigger that stops a recovery or breaks a limit.",
     "place": "Find the regions where the voters of a replicated log should be.",
     "size": "Estimate the resources a system needs, and compare with a small run.",
     "claims": "Test common claims about distributed systems, and show the results.",

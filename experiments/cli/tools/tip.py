@@ -1,13 +1,14 @@
-"""`splitbrain tip`: find the smallest trigger after which a service does not recover."""
+"""`splitbrain tip`: find the smallest trigger after which a service does not recover, or misses an expectation."""
 
 import json
 import shlex
 import sys
 import time
 import webbrowser
-from collections.abc import Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
 import msgspec
@@ -16,6 +17,7 @@ from rich.console import Console
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
+from splitbrain.experiments.cli.tools.tip_limits import limits_document, print_limits
 from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run.request import Changes, overrides
@@ -23,6 +25,10 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.short_path import near
+from splitbrain.experiments.tools.capacity.tip.limits.breaking import LimitSearch
+from splitbrain.experiments.tools.capacity.tip.limits.designs import DesignFile
+from splitbrain.experiments.tools.capacity.tip.limits.outcome import Limits
+from splitbrain.experiments.tools.capacity.tip.limits.page import limits_page
 from splitbrain.experiments.tools.capacity.tip.outcome import (
     MEANINGS,
     Outcome,
@@ -30,9 +36,11 @@ from splitbrain.experiments.tools.capacity.tip.outcome import (
     longest_text,
     map_head,
     map_line,
+    runs_text,
 )
 from splitbrain.experiments.tools.capacity.tip.page import tip_page
 from splitbrain.experiments.tools.capacity.tip.tipping import TippingSearch, tipping_of
+from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.terminal.output import (
     FABRIC_FAILED,
     INTERRUPTED,
@@ -53,6 +61,7 @@ from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 if TYPE_CHECKING:
     from splitbrain.experiments.tools.capacity.tip.confirm import Confirmation
 
+SEEDS = 3  # of a search by recovery
 PROGRESS_EVERY_S = 5.0
 _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=True))
 
@@ -60,91 +69,158 @@ _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=
 @click.command
 @experiment_argument
 @click.option(
-    "--trigger", metavar="PATH[=LEAST..MOST]", help="The size that is varied, such as chaos.0.surge.factor=1..20."
+    "--by",
+    type=click.Choice(("recovery", "expect")),
+    default="recovery",
+    show_default=True,
+    help="What a trigger must not break: the recovery, or the file's expectations and checks.",
 )
-@click.option("--seeds", type=WholeNumber(1, 100), default=3, show_default=True, help="Seeds of each case.")
+@click.option(
+    "--trigger", metavar="PATH[=MILDEST..WORST]", help="The size that is varied, such as chaos.0.surge.factor=1..20."
+)
+@click.option("--seeds", type=WholeNumber(1, 100), help=f"Seeds of each case: {SEEDS}, or with --by expect the file's.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--combined", is_flag=True, help="Try every combination of the matrix, not one change at a time.")
-@click.option("--every-size", is_flag=True, help="Try every size, to find larger ones that it recovers from.")
+@click.option("--every-size", is_flag=True, help="Try every size, to find worse ones that do no harm.")
 @click.option("--confirm", is_flag=True, help="Run a size on each side of the tipping point on Ray, too.")
 @click.option("--open", "show", is_flag=True, help="Open the page in the browser.")
 @current_code_option
 @store_option
 @answering
 def tip(file: Path, store: Path, **options: Any) -> Answer:
-    """Find the smallest trigger after which a service does not recover.
+    """Find the smallest trigger that stops a recovery or breaks a limit.
 
     The trigger is a step of the file's `chaos:`. Its length there is the largest that is tried. Each value of the
     file's `matrix:` is tried by itself, and the change that moves the tipping point most is named.
     The result holds for the sizes, seeds and durations that were run; the map shows which sizes those are.
 
+    With --by expect it finds each design's breaking point: the size at which `splitbrain run` of that design is no
+    longer ok, and what fails there. The trigger is a number in a fault or a workload, by default the length of the
+    longest fault. Without a range, sizes above the file's are tried too.
+
     \b
     splitbrain tip tipping-point
     splitbrain tip tipping-point --set chaos.0.for=4s --seeds 5
     splitbrain tip tipping-point --trigger chaos.0.surge.factor=1..20
+    splitbrain tip raft-vs-dynamo --by expect --set 'expect=[availability>=90%]'
 
     Results are saved, so repeating the command continues an interrupted search.
     """
     interrupt_on_signals()
     use_kept_code(file, store)
-    every_size: bool = options["every_size"]
-    sets = overrides(Changes(sets=options["sets"]))
+    search = _by_expectations if options["by"] == "expect" else _by_recovery
+    try:
+        return search(file, store, options)
+    except KeyboardInterrupt:
+        return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
+
+
+def _by_recovery(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
     progress = Progress(console(sys.stderr))
     tipping = tipping_of(
         file,
         store,
         trigger=options["trigger"],
-        seeds=options["seeds"],
-        sets=sets,
+        seeds=options["seeds"] or SEEDS,
+        sets=overrides(Changes(sets=options["sets"])),
         combined=options["combined"],
         told=progress.show,
     )
-    for note in tipping.probes.notes:
-        print_to_stderr(note)
-    progress.about = tipping.about(every_size=every_size)
-    confirmed, code, failed, outcome = [], OK, {}, None
-    try:
-        outcome = tipping.find(every_size=every_size)
-        print_reused(outcome.runs - tipping.probes.made, outcome.runs)
-        if options["confirm"]:
-            confirmed = _confirmed(tipping, outcome, store)
-            code = OK if all(confirmation.on_ray == confirmation.simulated for confirmation in confirmed) else NOT_OK
-    except FabricError as error:
-        if outcome is None:  # else the simulator's result is still valid
-            raise
-        print_to_stderr(f"not confirmed, because the fabric failed: {error}")
-        code, failed = FABRIC_FAILED, {"error": str(error)}
-    except KeyboardInterrupt:
-        return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
+    outcome: Outcome = _found(tipping, progress, every_size=options["every_size"])
+    confirmed = _on_ray(partial(_confirmed, tipping, outcome, store)) if options["confirm"] else Confirmed()
     commands = _commands(outcome, file, tipping.cases[0].given)
-    page = (store / f"tip-{outcome.experiment}.html").absolute()
-    try:
-        write_atomically(page, tip_page(outcome, commands).html().encode())
-    except OSError as error:
-        raise StoreError(f"{page} can't be written: {error.strerror or error}") from error
-    if options["show"]:
-        webbrowser.open(page.as_uri())
-    document = (
-        _document(outcome)
-        | {"page": str(page), "confirmed": [confirmation._asdict() for confirmation in confirmed]}
-        | failed
-    )
+    page = _written(tip_page(outcome, commands), store / f"tip-{outcome.experiment}.html", show=options["show"])
 
     def view(out: Console) -> None:
         _view(out, outcome)
-        for confirmation in confirmed:
-            word = "as" if confirmation.on_ray == confirmation.simulated else "unlike"
-            verb = "recovers" if confirmation.on_ray else "does not recover"
-            out.print(
-                f"on Ray it {verb} in time from {confirmation.size}, {word} on the simulator: {confirmation.run}",
-                soft_wrap=True,
-            )
+        for line in confirmed.lines(passes="it recovers in time from", fails="it does not recover in time from"):
+            out.print(line, soft_wrap=True)
         out.print()
-        for command in commands.values():
-            out.print(f"look:   {command}", soft_wrap=True)
-        out.print(f"page:   {near(page)}", soft_wrap=True)
+        for line in _next_steps(commands.values(), page):
+            out.print(line, soft_wrap=True)
 
-    return Answer(document, view, code)
+    return Answer(_document(outcome) | {"page": str(page)} | confirmed.document(), view, confirmed.code)
+
+
+def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
+    progress = Progress(console(sys.stderr))
+    design_file = DesignFile(file, overrides(Changes(sets=options["sets"])), seeds=options["seeds"])
+    search = LimitSearch(design_file, store, trigger=options["trigger"], told=progress.show)
+    found: Limits = _found(search, progress, every_size=options["every_size"])
+    chosen = found.most_tolerant()
+    limit, confirmed = found.limits[chosen], Confirmed()
+    if options["confirm"]:
+        from splitbrain.experiments.tools.capacity.tip.limits.confirm import confirm  # lazy: only --confirm needs it
+
+        confirmed = _on_ray(partial(confirm, search, store, design=chosen, place=limit.place))
+    commands = {}
+    if limit.fails_at is not None:
+        commands[f"Run {limit.design} where it fails"] = search.run_command(chosen, limit.place)
+    page = _written(limits_page(found, commands), store / f"tip-{found.experiment}.expect.html", show=options["show"])
+    lines = [
+        *confirmed.lines(passes=f"{limit.design} holds at", fails=f"{limit.design} fails at"),
+        *_next_steps(commands.values(), page),
+    ]
+    document = limits_document(found) | {"page": str(page)} | confirmed.document()
+    return Answer(document, partial(print_limits, found=found, more=lines), confirmed.code)
+
+
+def _found(search: TippingSearch | LimitSearch, progress: Progress, *, every_size: bool) -> Any:
+    """Carry out a search, and say what it took from an earlier one."""
+    for note in search.probes.notes:
+        print_to_stderr(note)
+    progress.about = search.about(every_size=every_size)
+    found = search.find(every_size=every_size)
+    print_reused(found.runs - search.probes.made, found.runs)
+    return found
+
+
+class Confirmed(NamedTuple):
+    """The result of `--confirm`."""
+
+    runs: Sequence[Confirmation] = ()
+    error: str | None = None  # why the fabric failed
+
+    @property
+    def code(self) -> int:
+        if self.error is not None:
+            return FABRIC_FAILED
+        return OK if all(run.on_ray == run.simulated for run in self.runs) else NOT_OK
+
+    def document(self) -> dict[str, Any]:
+        failed = {} if self.error is None else {"error": self.error}
+        return {"confirmed": [run._asdict() for run in self.runs]} | failed
+
+    def lines(self, *, passes: str, fails: str) -> Iterator[str]:
+        """A line for each run, with one of these clauses before its size."""
+        for run in self.runs:
+            word = "as" if run.on_ray == run.simulated else "unlike"
+            yield f"on Ray {passes if run.on_ray else fails} {run.size}, {word} on the simulator: {run.run}"
+
+
+def _on_ray(confirm: Callable[[], list[Confirmation]]) -> Confirmed:
+    """Make the runs on Ray. If that fabric fails, the simulator's result is still valid."""
+    try:
+        return Confirmed(confirm())
+    except FabricError as error:
+        print_to_stderr(f"not confirmed, because the fabric failed: {error}")
+        return Confirmed(error=str(error))
+
+
+def _written(page: Page, path: Path, *, show: bool) -> Path:
+    """Write a page, and open it if `show` is set. Returns its absolute path."""
+    path = path.absolute()
+    try:
+        write_atomically(path, page.html().encode())
+    except OSError as error:
+        raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
+    if show:
+        webbrowser.open(path.as_uri())
+    return path
+
+
+def _next_steps(commands: Iterable[str], page: Path) -> list[str]:
+    return [*(f"look:   {command}" for command in commands), f"page:   {near(page)}"]
 
 
 def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:
@@ -226,7 +302,7 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 
 
 def _view(out: Console, outcome: Outcome) -> None:
-    table = plain_table("", "no recovery from", "longest runs", map_head(outcome))
+    table = plain_table("", "no recovery from", "longest runs", map_head(outcome.sizes))
     table.columns[-1].no_wrap = True  # a map means nothing once it is wrapped
     for case in outcome.cases:
         table.add_row(case.name, outcome.words(case), longest_text(case), map_line(outcome, case))
@@ -243,9 +319,4 @@ def _view(out: Console, outcome: Outcome) -> None:
         names = " or ".join(mover.name for mover in moved)
         was, now = outcome.words(outcome.cases[0]), " or ".join(dict.fromkeys(map(outcome.words, moved)))
         out.print(f"largest effect on the tipping point: {names}, from {was} to {now}", soft_wrap=True)
-    first, last = outcome.seeds[0], outcome.seeds[-1]
-    seeds = f"seed {first}" if first == last else f"seeds {first} to {last}"
-    out.print(
-        f"{counted(outcome.runs, 'run')} with {seeds}, of sizes from {outcome.sizes[0]} to {outcome.sizes[-1]}",
-        soft_wrap=True,
-    )
+    out.print(runs_text(outcome.runs, outcome.seeds, outcome.sizes), soft_wrap=True)

@@ -139,6 +139,9 @@ TERMS: dict[str, str] = {
         "The smallest trigger from which a service does not recover. `splitbrain tip` searches for it."
     ),
     "no-recovery-from": "The smallest trigger found after which the service was not back in the longest runs.",
+    "holds-at": "The worst size of a trigger before a design's breaking point. Its runs there are ok in every seed.",
+    "fails-at": "A design's breaking point: the mildest size of a trigger found at which `splitbrain run` is not ok.",
+    "what-fails-first": "The expectations and checks that a design misses at its breaking point.",
     "longest-runs": "The duration of the longest runs of a search for a tipping point. A later recovery is not seen.",
     "chapter": "A page of the course that `splitbrain claims --report` writes: a claim of the texts, and its runs.",
     # other tables

@@ -32,7 +32,7 @@ NONE, LATE, DOWN, WORSE = (
 def test_the_map_has_the_worst_sign_of_each_size_that_was_tried():
     found = outcome(BASE, NONE, LATE, DOWN)
     assert [map_line(found, one) for one in found.cases] == ["·███·", "    ·", "  ·▒▒", "     "]
-    assert map_head(found) == "10ms"
+    assert map_head(found.sizes) == "10ms"
     assert [found.words(one) for one in found.cases] == [
         "50ms (20ms to 100ms)",
         "none found",

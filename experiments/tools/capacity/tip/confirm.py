@@ -1,5 +1,6 @@
 """Confirms a tipping point on Ray: one run below it and one above it, with real processes in real time."""
 
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
@@ -7,9 +8,10 @@ import msgspec
 
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.failures import FabricError
+from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.unlisted_checks import with_listed_checks_only
 from splitbrain.experiments.run.batch import Batch, run_batch
-from splitbrain.experiments.run.execute import new_group
+from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.tools.capacity.tip.probes import Probe
 from splitbrain.experiments.tools.capacity.tip.recovery import has_recovered, is_healthy, served
 from splitbrain.experiments.tools.capacity.tip.tipping import TippingSearch
@@ -18,7 +20,7 @@ APART = 7  # distance from the tipping point, in sizes: about a factor of 2, sin
 
 
 class Confirmation(NamedTuple):
-    """Whether the service recovered from one trigger size, on the simulator and on Ray."""
+    """Whether the service recovered from one trigger size, or met its expectations, on the simulator and on Ray."""
 
     size: str
     simulated: bool  # in a run of the file's duration
@@ -39,14 +41,9 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
     probes = {side: Probe(tipping.plan(0, side), tipping.stretches[0]) for side in (None, *sides)}
     simulated = tipping.probes.answers(probes)
     tipping.probes.finish()
-    plans = [msgspec.structs.replace(with_listed_checks_only(probe.plan), fabric="ray") for probe in probes.values()]
-    batch = Batch(plans=plans, store=store, group=new_group(), workers=1)  # overloaded runs must not overlap
     results = []
-    for _, ended in run_batch(batch, unwatched):
-        if not isinstance(ended, Exception) and ended.summary.interrupted:
-            raise KeyboardInterrupt
-        if isinstance(ended, Exception) or ended.recording is None or ended.summary.failed is not None:
-            raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
+    for ended in run_on_ray([probe.plan for probe in probes.values()], store):
+        assert ended.recording is not None
         results.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (baseline, _), *others = results
     if not is_healthy(baseline):
@@ -60,3 +57,15 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
         )
         for side, (counts, path) in zip(sides, others, strict=True)
     ]
+
+
+def run_on_ray(plans: Sequence[Plan], store: Path) -> Iterator[Finished]:
+    """Run plans of the simulator on Ray, in their order. Raises FabricError, StoreError, KeyboardInterrupt."""
+    on_ray = [msgspec.structs.replace(with_listed_checks_only(plan), fabric="ray") for plan in plans]
+    batch = Batch(plans=on_ray, store=store, group=new_group(), workers=1)  # overloaded runs must not overlap
+    for _, ended in run_batch(batch, unwatched):
+        if not isinstance(ended, Exception) and ended.summary.interrupted:
+            raise KeyboardInterrupt
+        if isinstance(ended, Exception) or ended.recording is None or ended.summary.failed is not None:
+            raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
+        yield ended

@@ -1,11 +1,13 @@
 """The result of a search for tipping points, and its rendering as text."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from statistics import median_low
 from typing import Any
 
 import msgspec
+
+from splitbrain.experiments.text.plurals import counted
 
 BACK, LATE, UNSETTLED, GONE = SIGNS = ("·", "▒", "░", "█")  # result of one size and seed, from best to worst
 MEANINGS = {
@@ -153,19 +155,34 @@ def longest_text(case: CaseResult) -> str:
     return " to ".join(f"{duration_ns / 1e9:g}" for duration_ns in durations) + " s" if durations else ""
 
 
+def runs_text(runs: int, seeds: Sequence[int], sizes: Sequence[str]) -> str:
+    """The extent of a search."""
+    first, last = seeds[0], seeds[-1]
+    if list(seeds) != list(range(first, last + 1)):
+        of_seeds = f"seeds {', '.join(map(str, seeds))}"
+    else:
+        of_seeds = f"seed {first}" if first == last else f"seeds {first} to {last}"
+    return f"{counted(runs, 'run')} with {of_seeds}, of sizes from {sizes[0]} to {sizes[-1]}"
+
+
 def map_line(outcome: Outcome, case: CaseResult) -> str:
-    """A case's row of the text map: the worst result for each size or group of sizes; blank if none was tried."""
-    worst, per_cell = case.worst(), _sizes_per_cell(outcome)
-    cells = (range(first, first + per_cell) for first in range(0, len(outcome.sizes), per_cell))
+    """A case's row of the text map."""
+    return map_row(outcome.sizes, case.worst())
+
+
+def map_row(sizes: Sequence[str], worst: Mapping[int, str]) -> str:
+    """The worst sign of each size or group of sizes; blank if none was tried."""
+    per_cell = _sizes_per_cell(sizes)
+    cells = (range(first, first + per_cell) for first in range(0, len(sizes), per_cell))
     return "".join(
         max((worst[index] for index in cell if index in worst), key=SIGNS.index, default=" ") for cell in cells
     )
 
 
-def map_head(outcome: Outcome) -> str:
+def map_head(sizes: Sequence[str]) -> str:
     """The header of the text map: the round sizes, each above its column."""
-    head, per_cell = "", _sizes_per_cell(outcome)
-    for index, text in enumerate(outcome.sizes):
+    head, per_cell = "", _sizes_per_cell(sizes)
+    for index, text in enumerate(sizes):
         if is_round(text) and len(head) <= index // per_cell:
             head = head.ljust(index // per_cell) + text + " "
     return head.rstrip()
@@ -176,6 +193,6 @@ def is_round(size: str) -> bool:
     return _ROUND.fullmatch(size) is not None
 
 
-def _sizes_per_cell(outcome: Outcome) -> int:
+def _sizes_per_cell(sizes: Sequence[str]) -> int:
     """The number of sizes that share one character of the map."""
-    return -(-len(outcome.sizes) // WIDTH)
+    return -(-len(sizes) // WIDTH)

@@ -1,28 +1,21 @@
 """The HTML page of a search: one bar per case across the trigger's sizes, legible on a phone."""
 
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.tools.capacity.tip.bars import COLOURS, size_axis, size_bar
 from splitbrain.experiments.tools.capacity.tip.outcome import (
-    BACK,
-    GONE,
-    LATE,
     MEANINGS,
-    UNSETTLED,
     CaseResult,
     Outcome,
-    is_round,
     longest_text,
 )
-from splitbrain.experiments.views.axes import Axis
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.charts import Key, key_entry
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Page, Section
 from splitbrain.experiments.views.report.words import table
 
-BAR_PX = 18
-_COLOURS = {BACK: "--share-ok", LATE: "--share-info", UNSETTLED: "--faint", GONE: "--bad"}
 KEYS = (
-    *(Key("box", colour, MEANINGS[sign]) for sign, colour in _COLOURS.items()),
+    *(Key("box", colour, MEANINGS[sign]) for sign, colour in COLOURS.items()),
     Key("point", "--ink", "back with a seed that is not back from a smaller size"),
 )
 ABOUT = (
@@ -48,7 +41,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
                 h("h2", "The size from which the service does not recover"),
                 h("p", ABOUT, cls="lead"),
                 h("p", [key_entry(key) for key in KEYS], cls="tip-keys"),
-                h("div", bars, _axis(outcome), cls="tips"),
+                h("div", bars, size_axis(outcome.sizes), cls="tips"),
                 verdicts.command_list(commands),
             ),
         ),
@@ -85,17 +78,9 @@ def _banner(outcome: Outcome) -> Markup:
 
 def _bar(outcome: Outcome, case: CaseResult) -> Markup:
     """One case: its name and tipping point as text, above a bar from the smallest size to the largest."""
-    x = Axis(0, len(outcome.sizes))
-    parts: list[Child] = [h("rect", width="100%", height=BAR_PX, cls="untried")]
-    for index, sign in case.worst().items():
-        title, fill = h("title", f"{outcome.size(index)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
-        parts.append(h("rect", title, x=x.percent(index), width=x.percent(1), height=BAR_PX, style=fill))
-    for index in case.exceptions():
-        title = h("title", f"recovers from {outcome.size(index)}")
-        parts.append(h("circle", title, cx=x.percent(index + 0.5), cy=BAR_PX / 2, r=4))
     words = "; ".join((outcome.words(case), *outcome.remarks(case)))
-    svg = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")
-    return h("div", h("div", h("span", case.name), h("strong", words)), svg)
+    dots = {index: f"recovers from {outcome.size(index)}" for index in case.exceptions()}
+    return size_bar(outcome.sizes, case.worst(), MEANINGS, name=case.name, words=words, dots=dots)
 
 
 def _by_seed(outcome: Outcome, case: CaseResult) -> list[str]:
@@ -103,10 +88,3 @@ def _by_seed(outcome: Outcome, case: CaseResult) -> list[str]:
         return ["not searched"] * len(outcome.seeds)
     late = "late from " if case.is_late else ""
     return [(late if index < len(outcome.sizes) else "") + outcome.size(index) for index in case.places]
-
-
-def _axis(outcome: Outcome) -> Markup:
-    """The axis, with a label at each round size."""
-    x = Axis(0, len(outcome.sizes))
-    marks = [h("text", size, x=x.percent(index), y=12) for index, size in enumerate(outcome.sizes) if is_round(size)]
-    return h("svg", marks, height=BAR_PX, aria_hidden="true")

@@ -1,14 +1,15 @@
-"""Simulator runs that each measure how a workload was served in one part of the run.
+"""Simulator runs that each answer one question of a search, such as how a workload was served in a part of the run.
 
 Results are cached in the store, so an interrupted search can continue, and another search over the same file runs only
 what is new. Results of the user's code have a cache of their own, which is emptied when the search ends.
 """
 
 import zlib
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from hashlib import blake2b
 from pathlib import Path
-from typing import NamedTuple, TypeAlias, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
 import msgspec
 
@@ -22,16 +23,37 @@ from splitbrain.experiments.results.store.input_files import Snapshot
 from splitbrain.experiments.results.store.inputs import keep_inputs, note_edits, standing, this_build
 from splitbrain.experiments.results.store.origin import sources_hash
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.run.pool import ProcessDied, in_pools
+from splitbrain.experiments.run.pool import ProcessDied
 from splitbrain.experiments.run.trial import run_in_memory
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts, served
 from splitbrain.experiments.tools.capacity.tip.trigger import Window
+from splitbrain.experiments.tools.capacity.tip.workers import Workers
 
 K = TypeVar("K")
 ProbeResult: TypeAlias = dict[str, WorkloadCounts]
 FOLDER = "tips"
+
+
+class Question[A](Protocol):
+    """A run whose answer, of type A, a search needs."""
+
+    @property
+    def plan(self) -> Plan: ...
+
+    @property
+    def name(self) -> str:
+        """Its `cache_key`."""
+
+    def answer(self) -> A:
+        """Make the run. This is called in a worker process."""
+
+
+def cache_key(plan: Plan, asked: object) -> str:
+    """A name that is equal for the same question about the same run of the same splitbrain."""
+    identity = (encode(plan), asked, sources_hash())
+    return blake2b("".join(map(str, identity)).encode(), digest_size=12).hexdigest()
 
 
 class Probe(NamedTuple):
@@ -43,32 +65,47 @@ class Probe(NamedTuple):
 
     @property
     def name(self) -> str:
-        """The cache key: equal for the same run of the same splitbrain."""
-        identity = (encode(self.plan), self.stretch, sources_hash())
-        return blake2b("".join(map(str, identity)).encode(), digest_size=12).hexdigest()
+        return cache_key(self.plan, self.stretch)
+
+    def answer(self) -> ProbeResult:
+        """Simulate the plan. Raises BadRequest if its code fails, or if the run can't show a recovery."""
+        plan = msgspec.structs.replace(self.plan, record="history")
+        ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
+        if ran.failure is not None:
+            raise BadRequest(f"a run with seed {plan.seed} failed: {ran.failed}")
+        if self.trigger:
+            _check_trigger(self, ran.recording)
+        return served(plan, ran.recording, self.stretch)
 
 
 class _Line(msgspec.Struct, frozen=True, array_like=True):
     """One line of the cache file."""
 
     name: str
-    answer: ProbeResult
+    answer: msgspec.Raw
     checksum: int  # of name and answer; older lines lack it, but they were made by other code anyway
 
 
-def _checksum(name: str, answer: ProbeResult) -> int:
+def _checksum(name: str, answer: msgspec.Raw) -> int:
     return zlib.crc32(msgspec.json.encode((name, answer)))
 
 
-class Probes:
+class Probes[A = ProbeResult]:
     """Runs many probes at once, on all cores of this machine."""
 
     def __init__(
-        self, store: Path, experiment: str, told: Callable[[int], None], inputs: Snapshot | None = None
+        self,
+        store: Path,
+        experiment: str,
+        told: Callable[[int], None],
+        inputs: Snapshot | None = None,
+        *,
+        answer_type: Any = ProbeResult,
     ) -> None:
         """Args:
         told: called after each run, with the number of runs so far.
         inputs: the input files, if the probes run code of the user's.
+        answer_type: A, as which the cache is decoded.
         """
         self.path = store / FOLDER / f"{experiment}{'.own' if inputs else ''}.jsonl"
         self._store, self._inputs = store, inputs
@@ -76,7 +113,8 @@ class Probes:
         self.made = 0  # the runs that were not cached
         self.on_run = told
         self.used = set[str]()  # the names of all requested probes, cached or not
-        self.known = _read_cache(self.path)
+        self.known: dict[str, A] = _read_cache(self.path, answer_type)
+        self._workers: Workers | None = None
         if inputs and self.path.exists():
             cached = standing(store, self.path.name, inputs, builds=[this_build()], is_finished=not self.known)
             self.notes = cached.notes("the saved search")
@@ -90,7 +128,24 @@ class Probes:
         if self._inputs:
             self._write(b"", "wb")
 
-    def answers(self, asked: Mapping[K, Probe]) -> dict[K, ProbeResult]:
+    @contextmanager
+    def same_workers(self, most: int) -> Iterator[Workers]:
+        """Let all calls of `answers` in this context share their processes, whose imports cost as much as a run.
+
+        Args:
+            most: how many runs may be needed at a time.
+        """
+        if self._workers is not None:
+            yield self._workers
+            return
+        self._workers = Workers(_run_probe, min(cores(), most))
+        try:
+            yield self._workers
+        finally:
+            self._workers.close()
+            self._workers = None
+
+    def answers(self, asked: Mapping[K, Question[A]]) -> dict[K, A]:
         """The result of each probe, from the cache or from a new run.
 
         Raises: BadRequest if a run fails; FabricError if one is lost; StoreError; KeyboardInterrupt.
@@ -98,8 +153,8 @@ class Probes:
         names = {key: probe.name for key, probe in asked.items()}
         new = {names[key]: probe for key, probe in asked.items() if names[key] not in self.known}
         in_order = list(new)
-        if new:
-            for index, outcome in in_pools(_run_probe, list(new.values()), min(cores(), len(new))):
+        with self.same_workers(len(new)) as workers:
+            for index, outcome in workers.outcomes(list(new.values())):
                 if isinstance(outcome, ProcessDied):
                     plan = new[in_order[index]].plan
                     raise FabricError(f"the run of {plan.title} with seed {plan.seed} was lost: {outcome}")
@@ -111,11 +166,12 @@ class Probes:
         self.used.update(names.values())
         return {key: self.known[name] for key, name in names.items()}
 
-    def _keep(self, name: str, answer: ProbeResult) -> None:
+    def _keep(self, name: str, answer: A) -> None:
         self.known[name] = answer
         self.made += 1
         note_edits(self._store, self.path.name)
-        self._write(msgspec.json.encode(_Line(name, answer, _checksum(name, answer))) + b"\n", "ab")
+        encoded = msgspec.Raw(msgspec.json.encode(answer))
+        self._write(msgspec.json.encode(_Line(name, encoded, _checksum(name, encoded))) + b"\n", "ab")
 
     def _write(self, data: bytes, mode: str) -> None:
         try:
@@ -126,15 +182,8 @@ class Probes:
             raise StoreError(f"{self.path} can't be written: {error.strerror or error}") from error
 
 
-def _run_probe(probe: Probe) -> ProbeResult:
-    """Simulate a plan. Raises BadRequest if its code fails, or if the run can't show a recovery."""
-    plan = msgspec.structs.replace(probe.plan, record="history")
-    ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
-    if ran.failure is not None:
-        raise BadRequest(f"a run with seed {plan.seed} failed: {ran.failed}")
-    if probe.trigger:
-        _check_trigger(probe, ran.recording)
-    return served(plan, ran.recording, probe.stretch)
+def _run_probe[A](probe: Question[A]) -> A:
+    return probe.answer()
 
 
 def _check_trigger(probe: Probe, recording: Recording) -> None:
@@ -153,7 +202,7 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
         )
 
 
-def _read_cache(path: Path) -> dict[str, ProbeResult]:
+def _read_cache[A](path: Path, answer_type: type[A]) -> dict[str, A]:
     """The cached results of earlier calls; a truncated or damaged line is skipped, so that its probe runs again."""
     cached = {}
     try:
@@ -165,8 +214,8 @@ def _read_cache(path: Path) -> dict[str, ProbeResult]:
     for line in lines:
         try:
             entry = decode_json(line, _Line)
+            if entry.checksum == _checksum(entry.name, entry.answer):
+                cached[entry.name] = decode_json(bytes(entry.answer), answer_type)
         except msgspec.DecodeError:
             continue
-        if entry.checksum == _checksum(entry.name, entry.answer):
-            cached[entry.name] = entry.answer
     return cached

@@ -1,14 +1,39 @@
 """Searches for the first trigger size that tips, with as few runs as possible.
 
-Each search is a generator. It yields the index of a size to try, and is sent True if the service does not recover from
-that size. It returns the first index that tips, or the number of sizes if none does.
+Each search is a generator. It yields the index of a size to try, and is sent True if that size tips: the service does
+not recover from it, or misses an expectation. It returns the first index that tips, or the number of sizes if none
+does.
 """
 
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Iterable, Mapping
 from typing import TypeAlias
 
 Search: TypeAlias = Generator[int, bool, int]
 DOUBLING = 7  # steps of size that make a factor of about 2
+
+
+def in_lockstep[K](searches: Mapping[K, Search], tipping: Callable[[dict[K, int]], Mapping[K, bool]]) -> dict[K, int]:
+    """Drive searches in rounds, so that their runs can share the cores. Returns the index that each ends with.
+
+    Args:
+        tipping: given the index that each unfinished search asks for, tells whether it tips.
+    """
+    points: dict[K, int] = {}
+    pending: dict[K, int] = {}
+
+    def advance(key: K, tips: bool | None) -> None:
+        try:
+            pending[key] = next(searches[key]) if tips is None else searches[key].send(tips)
+        except StopIteration as end:
+            points[key] = end.value
+            pending.pop(key, None)
+
+    for key in searches:
+        advance(key, None)
+    while pending:
+        for key, tips in tipping(dict(pending)).items():
+            advance(key, tips)
+    return points
 
 
 def first_that_tips(sizes: int) -> Search:
@@ -16,8 +41,13 @@ def first_that_tips(sizes: int) -> Search:
 
     A bisection over all sizes would miss a service that recovers from a large trigger, but not from a smaller one.
     """
+    return first_among(range((sizes - 1) % DOUBLING, sizes, DOUBLING), sizes)
+
+
+def first_among(indexes: Iterable[int], sizes: int) -> Search:
+    """Try ascending indexes, which end with the last size, until one tips. Then bisect below it."""
     recovers = -1
-    for index in range((sizes - 1) % DOUBLING, sizes, DOUBLING):
+    for index in indexes:
         if (yield index):
             return (yield from between(recovers, index))
         recovers = index

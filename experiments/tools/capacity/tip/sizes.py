@@ -24,11 +24,11 @@ def sizes_of(value: Any, least: str | None = None) -> tuple[str, ...]:
 
     Raises: BadRequest if they are no sizes.
     """
-    most, unit = _split(value)
+    most, unit = split_size(value)
     if least is None:
         low = most.scaleb(-DECADES) if unit else Decimal(1)
     else:
-        low, low_unit = _split(least)
+        low, low_unit = split_size(least)
         if low_unit != unit:
             low, low_unit = _in_unit(low, low_unit, unit)
         if low_unit != unit:
@@ -38,7 +38,8 @@ def sizes_of(value: Any, least: str | None = None) -> tuple[str, ...]:
     return (*(_text(number, unit) for number in _between(low, most)), _text(most, unit))
 
 
-def _split(value: Any) -> tuple[Decimal, str]:
+def split_size(value: Any) -> tuple[Decimal, str]:
+    """The number and the unit of a size. Raises BadRequest if it is none."""
     match = _SIZE.fullmatch(str(value).strip())
     if match is None or isinstance(value, bool):
         raise BadRequest(f"{value} is not a size of a trigger; vary a time such as 2s, a share such as 5%, or a number")
@@ -69,5 +70,9 @@ def _text(number: Decimal, unit: str) -> str:
     """Format a size with no more digits than needed: 0.11s becomes 110ms."""
     while number < 1 and unit in FINER:
         number, unit = number * 1000, FINER[unit]
-    digits = f"{number:f}"
-    return (digits.rstrip("0").rstrip(".") if "." in digits else digits) + unit
+    return plain_digits(number) + unit
+
+
+def plain_digits(number: Decimal) -> str:
+    """A number without an exponent or trailing zeros."""
+    return f"{number.normalize():f}"

@@ -187,26 +187,16 @@ class TippingSearch:
 
     def _run_searches(self, searches: Mapping[_Key, Search], times: int = 1) -> dict[_Key, int]:
         """Drive searches in lockstep, with one run for each in every round. Returns the index that each ends with."""
-        points: dict[_Key, int] = {}
-        pending: dict[_Key, int] = {}
         baselines = self._measure({key: SearchRun(*key, None, times) for key in searches})
 
-        def advance(key: _Key, tips: bool | None) -> None:
-            try:
-                pending[key] = next(searches[key]) if tips is None else searches[key].send(tips)
-            except StopIteration as end:
-                points[key] = end.value
-                pending.pop(key, None)
-
-        for key in searches:
-            advance(key, None)
-        while pending:
+        def tipping(pending: Mapping[_Key, int]) -> dict[_Key, bool]:
             answers = self._measure({key: SearchRun(*key, index, times) for key, index in pending.items()})
-            for key, counts in answers.items():
-                tips = not has_recovered(counts, baselines[key])
+            results = {key: not has_recovered(counts, baselines[key]) for key, counts in answers.items()}
+            for key, tips in results.items():
                 self.tried[key].setdefault(times, {})[pending[key]] = tips
-                advance(key, tips)
-        return points
+            return results
+
+        return search.in_lockstep(searches, tipping)
 
 
 def _latest(runs: Mapping[int, dict[int, bool]]) -> dict[int, bool]:
