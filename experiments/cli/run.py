@@ -37,7 +37,7 @@ from splitbrain.experiments.results.store.summary import untested_line
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.beginning import begin_group, is_table
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.run.request import Changes, RunRequest
+from splitbrain.experiments.run.request import Changes, RunRequest, overrides
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.folding import print_to_stderr
 from splitbrain.experiments.text.plurals import counted
@@ -150,7 +150,8 @@ def run(
         )
     if not quiet:
         print_reused(sum(done.is_reused for done in finished), len(request.plans))
-    analyse = partial(answer, finished, group, total=len(request.plans), is_full=full)
+    hint = partial(_tip_hint, finished, file, store, Changes(**changes)) if request.file else list
+    analyse = partial(answer, finished, group, total=len(request.plans), is_full=full, hint=hint)
     result = answer_about_runs(analyse if quiet else partial(_with_progress, analyse, len(finished)), store, group)
     if request.originals:
         _note_other_runs(request, finished, result.document, quiet=quiet)
@@ -324,8 +325,23 @@ def _interruptible(batch: Batch, finished: dict[int, Finished]) -> Iterator[None
             raise
 
 
-def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = False) -> Answer:
-    """The answer about the runs of one command."""
+def _tip_hint(finished: list[Finished], file: str, store: Path, changes: Changes) -> list[str]:
+    """A line with the command that finds how much worse the longest fault may get, if a design meets its limits."""
+    if not any(done.plan.chaos and (done.plan.expect or done.plan.group_expect) for done in finished):
+        return []
+    from splitbrain.experiments.run.tip_hint import some_design_holds, tip_command  # lazy: most runs get no hint
+    from splitbrain.experiments.views.terminal.group_view import store_option_of  # lazy: it imports the tables
+
+    command = tip_command([done.plan for done in finished], file, overrides(changes))
+    if not command or not some_design_holds((done.plan, done.summary) for done in finished):
+        return []
+    return [f"breaking point: `{command}{store_option_of(store)}`"]
+
+
+def answer(
+    finished: list[Finished], group: str, *, total: int, is_full: bool = False, hint: Callable[[], list[str]] = list
+) -> Answer:
+    """The answer about the runs of one command. `hint` gives further lines for the screen of a complete group."""
     if len(finished) > 1:
         from splitbrain.experiments.results.calm_runs import measured_together  # lazy: a single run needs none
 
@@ -358,7 +374,8 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         if not has_screen:
             return
         if total > 1 or not is_full or shown_survival(runs_with_summaries(finished)):
-            print_runs(out, finished, group, judgement, total=total, is_full=is_full, ending=ending)
+            more = hint() if is_complete else []
+            print_runs(out, finished, group, judgement, total=total, is_full=is_full, ending=ending, more=more)
             return
         for done in finished:
             print_run(out, done.path, Run(done.plan, done.summary))
