@@ -141,6 +141,7 @@ class Probes[A = ProbeResult]:
         self._workers = Workers(_run_probe, min(cores(), most))
         try:
             yield self._workers
+            self._workers.finish()
         finally:
             self._workers.close()
             self._workers = None

@@ -23,6 +23,10 @@ class Workers:
             yield index - self._done, outcome
         self._done += len(items)
 
+    def finish(self) -> None:
+        """End after the last round. Raises KeyboardInterrupt if one came while that round ended."""
+        next(self._outcomes, None)
+
     def close(self) -> None:
         """End the processes."""
         assert isinstance(self._outcomes, Generator)
