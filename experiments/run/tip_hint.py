@@ -46,9 +46,9 @@ def tip_command(plans: Sequence[Plan], file: str, sets: Mapping[str, str]) -> st
 
 
 def some_design_holds(runs: Iterable[tuple[Plan, Summary]]) -> bool:
-    """Whether a design that has limits would be ok if it ran by itself."""
+    """Whether a design that has a limit on a metric would be ok if it ran by itself."""
     by_design: dict[str, list[tuple[Plan, Summary]]] = {}
     for plan, summary in runs:
-        if objectives_of(plan):
+        if any(line.references for line in objectives_of(plan)):
             by_design.setdefault(point_name(plan), []).append((plan, summary))
     return any(judgement_of(of_design).ok for of_design in by_design.values())

@@ -105,7 +105,7 @@ class LimitSearch:
 
     def _judge(self, indexes: Mapping[int, int]) -> None:
         """Run each design at a size with every seed, and note what it misses."""
-        questions = {}
+        questions: dict[tuple[int, int], JudgedRun] = {}  # by design and seed
         for design, index in indexes.items():
             questions |= {(design, plan.seed): self.question(plan, index) for plan in self.plans(design, index)}
         answers = self.probes.answers(questions)
