@@ -50,6 +50,7 @@ nav:
       - start/real-server.md
   - Guides:
       - Measure and teach:
+          - guides/objectives.md
           - guides/scenarios.md
           - guides/clients.md
           - guides/data-loss.md

@@ -48,7 +48,7 @@ def decision_of(sides: Sequence[Runs], budgets: Budgets) -> Decision | None:
 
 def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budgets) -> Decision | None:
     design_name = _design_name_among([run for runs in sides for run in runs])
-    runs_by_design = {}
+    runs_by_design: dict[str, list[Run]] = {}
     for index in names.order:
         runs_by_design |= _titled_designs(names.screen_titles[index], sides_by(sides[index], design_name))
     decision = decide(runs_by_design)

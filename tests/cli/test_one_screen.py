@@ -149,7 +149,8 @@ def test_a_single_run_has_its_digest_and_the_way_to_more(tmp_path):
 
 def test_alike_designs_are_said_not_to_differ(tmp_path):
     out = splitbrain("run", write(tmp_path, f"{SMALL}\nvariants: {{a: {{}}, b: {{}}}}\n")).out
-    assert "identical" in out.splitlines()[-1]
+    verdict, _, _ = out.partition("\n\n2 of 2 designs meet the expectations")
+    assert "identical" in verdict.splitlines()[-1]
 
 
 def test_many_designs_are_each_compared_with_the_baseline(tmp_path):
@@ -422,7 +423,9 @@ def test_many_variants_begin_with_what_the_file_is_about_and_say_the_rest_once(t
         "- {id: C1, says: it is busy, metric: d.throughput_ops_s, at_least: 1/s, headline: true}\n",
     )
     assert re.search(r"throughput +operations", out), out
-    assert "\n5 expectations passed\nclaims: 2 of 2 statements hold\n" in out
+    assert "\nclaims: 2 of 2 statements hold\n" in out
+    assert "4 of 4 designs meet the expectations" in out
+    assert "expectations passed" not in out
     assert not re.search("it answers|it is busy", out)
 
 

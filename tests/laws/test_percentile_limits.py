@@ -17,10 +17,10 @@ from splitbrain.experiments.run.trial import try_document
 EXAMPLES = max(3, settings().max_examples // 10)  # each one runs an experiment three times
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"partition": {"isolate": "n2"}}]
 LOOPS = [{"rate": "60/s", "clients": 300}, {"clients": 6}]  # enough clients, so the history has every request
-PER_MILLE = {"latency_p50_ms": 500, "latency_p90_ms": 900, "latency_p99_ms": 990, "latency_max_ms": 1000}
+PER_MILLE = {f"latency_p{percent}_ms": 10 * percent for percent in (50, 90, 95, 99)} | {"latency_max_ms": 1000}
 USERS = {"": "true", "op=write": "function = 'write'", "region=eu-west-1": "region = 'eu-west-1'"}
 PHASES = {"": "intended_ns >= 1e9", "during=hit": "intended_ns >= 3e9 AND intended_ns < 4e9"}
-IN_PHASES = ("latency_p50_ms", "latency_p99_ms", "latency_max_ms")
+IN_PHASES = ("latency_p50_ms", "latency_p95_ms", "latency_p99_ms", "latency_max_ms")
 WAITS = "SELECT if(answered, return_ns - intended_ns, NULL) AS wait_ns FROM read_parquet($history) WHERE {}"
 IN_TIME = f"SELECT count(*) FILTER (wait_ns < $limit_ns) * 1000 >= count(*) * $per_mille FROM ({WAITS})"
 NEAR_LIMITS = f"""

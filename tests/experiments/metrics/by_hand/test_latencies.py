@@ -33,6 +33,7 @@ def test_percentiles_go_by_nearest_rank():
     metrics = metrics_of(shuffled_latencies(1_000))
     assert metrics["latency_p50_ms"] == 500
     assert metrics["latency_p90_ms"] == 900
+    assert metrics["latency_p95_ms"] == 950
     assert metrics["latency_p99_ms"] == 990
     assert metrics["latency_p99_9_ms"] == 999
     assert metrics["latency_max_ms"] == 1_000

@@ -19,7 +19,8 @@ from splitbrain.experiments.measure.recording import Recording, long_history
 OF_REQUESTS = (
     *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "unanswered", "availability"),
     *("in_flight_max", "in_flight_mean", "throughput_ops_s", "retries", "refused_share"),
-    *("latency_mean_ms", "latency_p50_ms", "latency_p90_ms", "latency_p99_ms", "latency_p99_9_ms", "latency_max_ms"),
+    *("latency_mean_ms", "latency_p50_ms", "latency_p90_ms", "latency_p95_ms", "latency_p99_ms"),
+    *("latency_p99_9_ms", "latency_max_ms"),
 )
 WITH_UNSENT = ("availability", "failed", "unanswered", "refused_share")  # an unsent operation has no true function
 COVERS = (
@@ -134,6 +135,7 @@ def truth_of(requests: list[Request]) -> dict[str, float | None]:
         "latency_mean_ms": fmean(took) / MS if took else None,
         "latency_p50_ms": rank_ms(took, 0.5),
         "latency_p90_ms": rank_ms(took, 0.9),
+        "latency_p95_ms": rank_ms(took, 0.95),
         "latency_p99_ms": rank_ms(took, 0.99),
         "latency_p99_9_ms": rank_ms(took, 0.999, 1000),
         "latency_max_ms": rank_ms(took, 1),
