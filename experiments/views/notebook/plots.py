@@ -151,7 +151,7 @@ def spread(
             drawn.append(h("path", d=f"M{x} {middle - 9}V{middle + 9}", stroke=COLOURS["p99"], stroke_width=2))
     for tick in ticks:
         drawn.append(_text(axis.px(tick), height - 10, f"{tick:,.4g}", anchor="end" if tick == axis.high else "middle"))
-    return Plot(title, _svg(height, [_text(LEFT, 16, title, weight="bold"), *drawn]))
+    return Plot(title, picture(height, [_text(LEFT, 16, title, weight="bold"), *drawn]))
 
 
 PLOTS: dict[str, Callable[[Recording], Plot]] = {"latency": latency, "throughput": throughput, "roles": roles}
@@ -164,10 +164,11 @@ def _bin_ns(run: Recording) -> int:
 
 def _plot(title: str, frame: Frame, drawn: Sequence[Markup], *, key: Sequence[str], values: bool = True) -> Plot:
     parts = [_text(LEFT, 16, title, weight="bold"), *_key(key), *drawn, *_time_axis(frame)]
-    return Plot(title, _svg(frame.height, [*parts, *(_value_axis(frame) if values else ())]))
+    return Plot(title, picture(frame.height, [*parts, *(_value_axis(frame) if values else ())]))
 
 
-def _svg(height: int, parts: Sequence[Markup]) -> str:
+def picture(height: int, parts: Sequence[Markup]) -> str:
+    """An SVG document with these parts."""
     svg = h(
         "svg",
         parts,

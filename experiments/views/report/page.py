@@ -24,6 +24,7 @@ SCRIPTS = (
     "spacetime.js",
     "scene.js",
     "sort.js",
+    "tradeoff.js",
     "headings.js",
     "theme.js",
     "snapshot.js",
@@ -31,7 +32,7 @@ SCRIPTS = (
     "run.js",
 )
 """Concatenated in this order into the one script of every page."""
-STYLES = ("style.css", "scene.css", "save_chart.css")
+STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css")
 START = "pages.js"  # the end of that script
 FOOTER = "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere."
 

@@ -27,7 +27,7 @@ from splitbrain.experiments.views.report.page import Section, collapsed, optiona
 from splitbrain.experiments.views.report.setup_view import file_given
 from splitbrain.experiments.views.report.strips import strip
 from splitbrain.experiments.views.report.surfaces import drawn
-from splitbrain.experiments.views.report.tradeoff_chart import tradeoff_section
+from splitbrain.experiments.views.report.tradeoff.figure import staleness_section
 from splitbrain.experiments.views.report.words import signed, state_of, table, when, word
 
 RUNS_SHOWN = 2_000
@@ -44,7 +44,7 @@ def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Sectio
     return [
         *([Section("models", "Models", models)] if models else []),
         *optional_section("surfaces", "Over the matrix", matrices),
-        *tradeoff_section(columns),
+        *staleness_section(columns),
         *optional_section("latency", "Latency", spread(curves, more=_about_curves(columns)) if curves else None),
     ]
 
