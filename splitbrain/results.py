@@ -224,18 +224,23 @@ class Runs(NamedTuple):
         """The checkers' verdicts on each run."""
         return [run.verdicts for run in self.runs]
 
-    def plot(self, metric: str = "latency_p50_ms") -> Plot:
+    def plot(self, metric: str = "latency_p50_ms", vertical: str | None = None) -> Plot:
         """A plot of one metric with a dot per run, and a row for each design, named as `compare` names it.
+
+        With a second metric, it is the trade-off chart of `report`: `metric` from left to right, `vertical` upwards.
+        Each design has a mark at its median, with bars for its range over the seeds. The limits of `expect` are lines,
+        and a metric with a limit has the values that the limit judges.
 
         An unknown metric gives an empty plot, and a warning that lists the metrics.
         """
-        from splitbrain.experiments.views.notebook.design_plot import design_plot, unknown_metric
+        from splitbrain.experiments.views.notebook.design_plot import design_plot, two_metrics_plot, unknown_metric
 
         stored = [run.stored for run in self.runs]
-        if warning := unknown_metric(stored, metric):
-            warnings.warn(warning, stacklevel=2)
+        for name in (metric,) if vertical is None else (metric, vertical):
+            if warning := unknown_metric(stored, name):
+                warnings.warn(warning, stacklevel=2)
         with UserImports():
-            return design_plot(stored, metric)
+            return design_plot(stored, metric) if vertical is None else two_metrics_plot(stored, metric, vertical)
 
     def _relation(self, table: str) -> duckdb.DuckDBPyRelation:
         from splitbrain.experiments.views.notebook.frames import relation

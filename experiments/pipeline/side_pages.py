@@ -13,6 +13,7 @@ from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.compare.users.one_side import is_judged, users_alone
 from splitbrain.experiments.compare.users.stored_tables import tables_of
 from splitbrain.experiments.pipeline.comparisons import shown_tables
+from splitbrain.experiments.pipeline.decisions import decision_of_comparison
 from splitbrain.experiments.pipeline.designs import design_screen, shown_table
 from splitbrain.experiments.pipeline.periods import shown_periods
 from splitbrain.experiments.pipeline.scenarios import with_chart_series
@@ -81,14 +82,15 @@ def _has_complete_run(side: Runs) -> bool:
 
 
 def with_designs(sides: Sequence[Runs], comparison: Comparison | None, left_out: Sequence[str]) -> ComparedSides:
-    """The result of `compared`, with the table of three or more designs. Raises as `shown_table`."""
+    """The result of `compared`, with the decision and the table of three or more designs. Raises as `shown_table`."""
+    decision = decision_of_comparison(comparison, "all") if comparison else None
     designs = None
     if comparison and has_design_table(comparison):
-        table = shown_table(comparison).with_tags()
+        table = shown_table(comparison).with_tags().without_expectations(decision.limits if decision else ())
         designs = table, design_screen(table)
     elif comparison and comparison.sort:
         shown_table(comparison)  # two sides have no table, but an unknown key is refused all the same
-    return ComparedSides(columns_of(sides, comparison), comparison, left_out, designs)
+    return ComparedSides(columns_of(sides, comparison), comparison, left_out, designs, decision)
 
 
 def _periods_and_numbers(

@@ -78,7 +78,10 @@ def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[s
 
 def _add_chart_of_settings(page: Page, sides: Sequence[Runs], readable: OpenedRuns) -> None:
     """Add a chart of any metric against any setting."""
-    place = 0 if len(sides) >= LEAST_SIDES else sum(section.anchor in ("strips", "time") for section in page.sections)
+    earlier = ["budgets", "comparison"]
+    if len(sides) < LEAST_SIDES:
+        earlier += ["strips", "time"]
+    place = sum(section.anchor in earlier for section in page.sections)
     page.sections[place:place] = sweep_sections([run for side in sides for run in side.runs], readable)
 
 

@@ -20,7 +20,8 @@ PLOT_WIDTH_PX = WIDTH - LEFT_PX - RIGHT
 
 def tradeoff_plot(chart: TradeOff) -> Plot:
     """The first measure from left to right and the second upwards, above the legend and the notes."""
-    title, marks, remarks = drawing(chart, *chart.measures[:2])
+    chart = chart._replace(measures=chart.measures[:2])  # the notes are only about these
+    title, marks, remarks = drawing(chart, *chart.measures)
     plotted = h("svg", marks, x=LEFT_PX, y=ABOVE_PX, width=PLOT_WIDTH_PX, height=PLOT_PX, overflow="visible")
     lines: list[list[Markup]] = [list(_legend(chart))] if any(meets is not None for meets in chart.meets) else []
     for text in wrap(" ".join((explanation(chart), *remarks)), PLOT_WIDTH_PX // CHARACTER_PX):

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare.answer import verdict as answer
+from splitbrain.experiments.compare.answer.verdict import verdict_sentences
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.sides.apart import with_distinct_names
@@ -15,6 +15,7 @@ from splitbrain.experiments.define.plan.scenarios import has_designs
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
+from splitbrain.experiments.results.decision.decision import Decision
 from splitbrain.experiments.results.harms.cells.statements import untested_count
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.broken import untested_in
@@ -26,7 +27,9 @@ from splitbrain.experiments.views.designs.screen import DesignScreen
 from splitbrain.experiments.views.designs.sides import ShownTable
 from splitbrain.experiments.views.overview.leader_groups import leader_lines
 from splitbrain.experiments.views.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
+from splitbrain.experiments.views.report.budgets_view import budgets_section
 from splitbrain.experiments.views.report.checks_table import checks_table
+from splitbrain.experiments.views.report.decision_view import decision_view
 from splitbrain.experiments.views.report.design_charts import design_charts
 from splitbrain.experiments.views.report.design_view import blocks_view, design_view
 from splitbrain.experiments.views.report.elements import caveat, note
@@ -66,6 +69,13 @@ class ComparedSides(NamedTuple):
     comparison: Comparison | None  # None unless two sides are compared
     left_out: Sequence[str]  # sentences on the sides that it lacks
     designs: tuple[DesignTable, DesignScreen] | None  # of three or more sides
+    decision: Decision | None  # with all its budgets
+
+    @property
+    def decided(self) -> set[str]:
+        """The texts of the expectations whose results are in the table of the decision."""
+        designs = self.decision.designs if self.decision else ()
+        return {result.line.text for design in designs for result in design.results.values()}
 
 
 class SideTables(NamedTuple):
@@ -79,7 +89,7 @@ class SideTables(NamedTuple):
 
 def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, options: PageOptions) -> Page:
     """The whole page: the answer, then the charts over time, the checks and the details."""
-    columns, comparison, left_out, designs = compared
+    columns, comparison, left_out, designs, decision = compared
     runs = [run for column in columns for run in column.runs]
     outcome = group_outcome(runs, options.lost)
     strips, strip_data = _strips(columns, drawn.scenes)
@@ -89,30 +99,50 @@ def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, opt
     has_many = designs is not None
     cells = [harms_view.drawn(table, title=title) for title, table in tables.periods]
     numbers = harms_view.numbers(tables.numbers)
-    heading = "Periods" if cells else "Metrics"
-    periods = optional_section("harms", heading, *cells, *numbers, first_screen.asked_for(results), cls="answer")
+    periods_title = "Periods" if cells else "Metrics"
+    periods = optional_section("harms", periods_title, *cells, *numbers, first_screen.asked_for(results), cls="answer")
     sections = [
         *(periods + strips if has_many else strips + periods),
         *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
         *optional_section("checks", "Checks", checks_table(columns, drawn.pages), outcome.tables()),
-        *side_sections.charts(columns, tables.curves),
+        *side_sections.charts(columns, tables.curves, has_decision=decision is not None),
         details_section(figures, changed, side_sections.details(columns, options.commands, drawn.pages)),
     ]
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     state = state_of(results, outcome, first_screen.judged_runs(columns).values())
     against = changes.sides_text(comparison) if comparison else None
     has_checks = any(run.summary and run.summary.verdicts for run in runs)
-    failures = first_screen.failures(columns, drawn.pages)
-    head = h(
-        "header",
-        first_screen.heading(title, [against, results.facts, None if has_checks else "no checks", state], runs),
+    failures = first_screen.failures(columns, drawn.pages, stated=compared.decided)
+    answer = (
         answer_of(results, compared, outcome, drawn.pages, failures=failures if has_many else None),
         None if has_many else failures,
-        map(caveat, (*caveats_of(columns, comparison), *left_out, *drawn.notes)),
-        cls="head answer",
+        map(caveat, (*caveats_of(columns, compared), *left_out, *drawn.notes)),
     )
+    checks_fact = None if has_checks else "no checks"
+    if decision:
+        head = decision_head(
+            decision, first_screen.heading(title, [results.facts, checks_fact], runs), compared, outcome
+        )
+        sections[:0] = sections_after_decision(decision, answer)
+    else:
+        heading = first_screen.heading(title, [against, results.facts, checks_fact, state], runs)
+        head = h("header", heading, answer, cls="head answer")
     data = {"curves": tables.curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
     return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
+
+
+def decision_head(decision: Decision, heading: Child, compared: ComparedSides, outcome: GroupOutcome) -> Markup:
+    """The decision, with all else that is amiss. A design that it rejects is a result, and so gets no banner."""
+    problems = [h("p", with_code(line), cls="unmet") for line in outcome.without(compared.decided).problems]
+    reservations = _untested(compared.columns)
+    if not outcome.is_complete:
+        reservations.insert(0, "Not complete: some runs did not finish, so the decision lacks them.")
+    return decision_view(decision, heading, (problems, map(caveat, reservations)))
+
+
+def sections_after_decision(decision: Decision, answer: Child) -> list[Section]:
+    """The error budgets, and the answer with which the page would otherwise begin."""
+    return [*budgets_section(decision), *optional_section("comparison", "Comparison", answer, cls="answer")]
 
 
 def columns_of(sides: Sequence[Runs], comparison: Comparison | None) -> list[Runs]:
@@ -147,23 +177,27 @@ def answer_of(
     Args:
         failures: what stands between that table and the blocks.
     """
-    problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
+    problems: list[Markup] = []
+    banner: Child = None
+    if not compared.decision:  # which states what is amiss
+        problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
+        banner = _banner(results, outcome, problems)
     comparison = compared.comparison
     if comparison is None:
-        return _banner(results, outcome, problems)
+        return banner
     is_of_group = is_of_one_group(comparison)
     if compared.designs:
         table, screen = compared.designs
-        banner = _banner(results, outcome, problems) if is_of_group else problems
-        above_blocks = banner, design_view(table, screen), changes.warnings(comparison), failures
+        amiss = banner if is_of_group else problems
+        above_blocks = amiss, design_view(table, screen), changes.warnings(comparison), failures
         blocks = blocks_view(screen, is_by_period=not any(row.has_failures for row in table.rows))
         return above_blocks, blocks, design_charts(table, pages)
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
-    if is_of_group:
-        sentences = [h("p", line) for line in answer.verdict_sentences(comparison)]
+    if is_of_group or compared.decision:
+        sentences = [h("p", line) for line in verdict_sentences(comparison)]
         verdict = h("div", sentences, id="verdict") if sentences else None
-        return _banner(results, outcome, problems), verdict, settings, changes.warnings(comparison), requested
+        return banner, verdict, settings, changes.warnings(comparison), requested
     return changes.verdict(comparison), settings, problems, requested
 
 
@@ -208,12 +242,17 @@ def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tu
     return [Section("strips", "What happened", h("div", markup, note(more)))], data
 
 
-def caveats_of(columns: Sequence[Runs], comparison: Comparison | None) -> Iterator[str]:
+def caveats_of(columns: Sequence[Runs], compared: ComparedSides) -> Iterator[str]:
     """What limits the meaning of the results."""
     summaries = {name: [run.summary for run in runs if run.summary] for name, runs in columns}
-    if untested := untested_in((run.plan, run.summary) for _, runs in columns for run in runs):
-        yield f"Untested: {'; '.join(untested)}."
+    if not compared.decision:  # which has them beside it
+        yield from _untested(columns)
     yield from map(as_sentence, leader_lines(summaries))
     ran_out = clients_ran_out_in({name: side_sections.measured(runs) for name, runs in columns})
-    if ran_out and not comparison:  # which has its own warning
+    if ran_out and not compared.comparison:  # which has its own warning
         yield f"Note: {ran_out}."
+
+
+def _untested(columns: Sequence[Runs]) -> list[str]:
+    untested = untested_in((run.plan, run.summary) for _, runs in columns for run in runs)
+    return [f"Untested: {'; '.join(untested)}."] if untested else []

@@ -1,6 +1,6 @@
 """What the pages of a run and of a comparison begin with: the title, the file's own results, and what failed."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
@@ -78,25 +78,29 @@ def _cell(cell: VariantCell) -> Markup:
     return h("span", h("span", cell.value, cls="still"), [(" ", h("small", part)) for part in cell.parts[1:]])
 
 
-def failures(columns: Sequence[Runs], pages: Mapping[str, str], *, is_whole_page: bool = True) -> Markup | None:
+def failures(
+    columns: Sequence[Runs], pages: Mapping[str, str], *, is_whole_page: bool = True, stated: Collection[str] = ()
+) -> Markup | None:
     """An example of each check that failed, and each expectation of single runs that did not pass.
 
     Args:
         pages: id of a run -> the address of its page, for those that have one.
         is_whole_page: whether these are all the runs of the page.
+        stated: the texts of the expectations whose results the page has elsewhere.
     """
     is_one_run = sum(len(runs) for _, runs in columns) == 1  # its banner has the expectations, with their values
-    unmet = [] if is_one_run and is_whole_page else list(_unmet(columns))
+    unmet = [] if is_one_run and is_whole_page else list(_unmet(columns, stated))
     if rest := unmet[MOST_UNMET:]:
         unmet[MOST_UNMET:] = [folded(f"{len(rest)} more that failed", rest)]
     lines = [*_anomalies(columns, pages), *unmet]
     return h("div", lines, id="failures" if is_whole_page else None, cls="failures") if lines else None
 
 
-def _unmet(columns: Sequence[Runs]) -> Iterator[Markup]:
+def _unmet(columns: Sequence[Runs], stated: Collection[str]) -> Iterator[Markup]:
     names = {run.path: name for name, runs in columns for run in runs}
     for text, tally in tallies((run for _, runs in columns for run in runs), of_checks=False).items():
-        if (worst := worst_result([result for _, result in tally])) == PASSED:
+        worst = worst_result([result for _, result in tally])
+        if worst == PASSED or text in stated:
             continue
         sides = [names[run.path] for run, result in tally if result == worst]
         outcome = f"{'failed' if worst == FAILED else 'is unknown'} in {len(sides)} of {counted(len(tally), 'run')}"

@@ -1,6 +1,6 @@
 """Whether a group as a whole is as its file expects: its expectations and its claims, which no run stores."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.results.judge.claims import JudgedClaim
@@ -41,6 +41,11 @@ class GroupOutcome(NamedTuple):
         if len(self.lost) > MOST_LOST:
             lines.append(f"{len(self.lost) - MOST_LOST} more are lost.")
         return lines + [f"Not met: {line}." for line in unmet_lines(self.judgement)]
+
+    def without(self, expectations: Collection[str]) -> GroupOutcome:
+        """The outcome apart from the expectations with these texts."""
+        others = [line for line in self.judgement.expected if line.text not in expectations]
+        return self._replace(judgement=self.judgement._replace(expected=others))
 
     def statements(self) -> Markup | None:
         """The claims in the file's words, each with its verdict. Those that are not as declared come first."""

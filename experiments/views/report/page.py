@@ -32,7 +32,7 @@ SCRIPTS = (
     "run.js",
 )
 """Concatenated in this order into the one script of every page."""
-STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css")
+STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css", "decision.css")
 START = "pages.js"  # the end of that script
 FOOTER = "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere."
 

@@ -35,8 +35,8 @@ STRIPS = 10  # the maximum number of distributions that are drawn
 CURVES, CURVES_OF = 42, 200  # the most sides, and runs, in the latency curves; so many strokes differ
 
 
-def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Section]:
-    """The charts without a time axis, where the runs allow them."""
+def charts(columns: Sequence[Runs], curves: list[dict[str, Any]], *, has_decision: bool) -> list[Section]:
+    """The charts without a time axis, where the runs allow them. A decision has its own trade-off chart."""
     runs = [run for column in columns for run in column.runs]
     models = models_map({name: [run.summary.verdicts for run in of_side if run.summary] for name, of_side in columns})
     judged = [(run.plan, run.summary) for run in runs if run.summary]
@@ -44,7 +44,7 @@ def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Sectio
     return [
         *([Section("models", "Models", models)] if models else []),
         *optional_section("surfaces", "Over the matrix", matrices),
-        *staleness_section(columns),
+        *([] if has_decision else staleness_section(columns)),
         *optional_section("latency", "Latency", spread(curves, more=_about_curves(columns)) if curves else None),
     ]
 

@@ -16,6 +16,8 @@ from splitbrain.experiments.views.report.comparison_page import (
     PageOptions,
     answer_of,
     caveats_of,
+    decision_head,
+    sections_after_decision,
     state_of,
 )
 from splitbrain.experiments.views.report.elements import caveat, folded, note
@@ -73,14 +75,8 @@ def survival_page(
     harms = [_table(design, table) for design, table in shown.tables.items()]
     has_cells_below = compared.designs is not None
     design_count = len(found) if len(found) > 1 else len(designs)  # each of several tables has the sides of one design
-    caveats = (*_left_out(found), *compared.left_out, *caveats_of(designs, comparison))
-    head = (
-        first_screen.heading(
-            title,
-            [fabrics, words.size_text(found[-1], designs=design_count), state],
-            runs,
-        ),
-        None if comparison and not shown.is_group else map(note, words.facts(found[0])[:1]),
+    caveats = (*_left_out(found), *compared.left_out, *caveats_of(designs, compared))
+    answer = (
         answer_of(results, compared, outcome, pages),
         None if has_cells_below else harms,
         harms_view.numbers(shown.numbers),
@@ -101,8 +97,14 @@ def survival_page(
             side_sections.what_ran(designs, options.commands),
         ),
     ]
-    header = h("header", head, cls="head answer")
-    return Page(f"{title}, {counted(len(runs), 'run')}", header, sections, {"cells": scenes}, files=FILES)
+    if decision := compared.decision:
+        head = decision_head(decision, first_screen.heading(title, [results.facts], runs), compared, outcome)
+        sections[:0] = sections_after_decision(decision, answer)
+    else:
+        heading = first_screen.heading(title, [fabrics, words.size_text(found[-1], designs=design_count), state], runs)
+        setup = None if comparison and not shown.is_group else map(note, words.facts(found[0])[:1])
+        head = h("header", heading, setup, answer, cls="head answer")
+    return Page(f"{title}, {counted(len(runs), 'run')}", head, sections, {"cells": scenes}, files=FILES)
 
 
 def _columns(design: str, table: Survival, by_id: Mapping[str, StoredRun]) -> Iterator[Runs]:

@@ -27,16 +27,11 @@ def staleness_section(sides: Sequence[Runs]) -> list[Section]:
     if not stale.tells_designs_apart or not any(latency.readings):
         return []
     chart = chart._replace(measures=(stale, latency))
-    numbers = h("ol", [h("li", name) for name in chart.names], cls="numbered") if is_numbered(chart) else None
-    return [Section("staleness", "Staleness", titled(TITLE, tradeoff_figure(chart, numbers)))]
+    return [Section("staleness", "Staleness", titled(TITLE, tradeoff_figure(chart)))]
 
 
-def tradeoff_figure(chart: TradeOff, numbers: Child = None) -> Markup | None:
-    """The chart of the first two measures, with menus for the others; None if there are fewer than two.
-
-    Args:
-        numbers: what tells the designs' numbers, unless a table beside the chart does.
-    """
+def tradeoff_figure(chart: TradeOff) -> Markup | None:
+    """The chart of the first two measures, with menus for the others; None if there are fewer than two."""
     measures = _offered(chart)
     if len(measures) < 2:
         return None
@@ -48,7 +43,7 @@ def tradeoff_figure(chart: TradeOff, numbers: Child = None) -> Markup | None:
         h("div", pairs.pop((0, 1)), data_pair="0 1", cls="shown-pair"),
         [h("template", pair, data_pair=f"{x} {y}") for (x, y), pair in pairs.items()],
         _legend(chart),
-        numbers,
+        h("ol", [h("li", name) for name in chart.names], cls="numbered") if is_numbered(chart) else None,
         cls="tradeoff",
     )
 
@@ -82,5 +77,5 @@ def _legend(chart: TradeOff) -> Markup:
     for meets, meaning in MEANINGS.items():
         if meets in chart.meets:
             icon = h("svg", h("g", symbol(LOOKS[meets]), transform="translate(6 6)"), width=12, height=12)
-            keys.append(h("span", icon, meaning, cls="key"))
+            keys.append((h("span", icon, meaning, cls="key"), " "))
     return h("p", keys, explanation(chart), cls="note")
