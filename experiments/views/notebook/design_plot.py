@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from splitbrain.experiments.compare.designs.of_group import designs_of
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.compare.sides.titles import name_sides
-from splitbrain.experiments.define.plan.scenarios import scenario_of
+from splitbrain.experiments.define.plan.scenarios import has_fault_variants, scenario_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_with_unit
 from splitbrain.experiments.measure.metrics import METRICS
@@ -59,7 +59,6 @@ def two_metrics_plot(runs: Sequence[StoredRun], horizontal: str, vertical: str) 
 def _runs_by_design(runs: Sequence[StoredRun]) -> dict[str, list[Run]]:
     if not runs:
         return {}
-    groups = {run.origin.group or run.origin.run for run in runs}
-    sides = designs_of(runs) if len(groups) == 1 else split_runs(runs)
+    sides = designs_of(runs) if has_fault_variants([run.plan for run in runs]) else split_runs(runs)
     names = name_sides(sides)
     return {names.screen_titles[index]: runs_with_summaries(sides[index].runs) for index in names.order}

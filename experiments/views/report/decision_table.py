@@ -10,29 +10,33 @@ from splitbrain.experiments.views.report.markup import Markup, h, with_code
 from splitbrain.experiments.views.report.words import SIGNS
 
 MOST_WITH_REMARKS = 10  # with more designs, the remarks of cells become footnotes, so that each row takes one line
-LEAST_CHARACTERS = 12  # of a column, whose heading may wrap
+HEAD_LINES = 3
+LONGEST_SHORT_NAME = 24  # characters; a longer name may wrap
+LEAST_CHARACTERS = 10  # of a column, whose heading may wrap
 PADDING_CHARACTERS = 4  # of a column, with a sign
 
 
-def decision_table_view(decision: Decision, *, with_numbers: bool) -> Markup:
+def decision_table_view(decision: Decision, *, with_numbers: bool, characters_above: int) -> Markup:
     """The table with its notes.
 
     Args:
         with_numbers: whether the rows get the numbers by which the chart calls the designs.
+        characters_above: of the texts with which the table shares its printed page.
     """
     table = decision_table(decision)
     footnotes = _footnotes(table)
-    head = h("tr", [h("th", text, scope="col") for text in ("design", *table.heads)])
+    head = h("tr", [h("th", text, scope="col") for text in (table.corner or "design", *table.heads)])
     rows = []
     for number, row in enumerate(table.rows, start=1):
         cells = [_cell(cell, footnotes) for cell in row.cells]
         name = _name(row, number if with_numbers else None)
         rows.append(h("tr", name, cells, cls="accepted" if row.is_accepted else None))
-    # The style sheet chooses a size of type at which so much fits on the printed page.
-    size = f"--lines:{_lines(table, footnotes)};--characters:{_characters(table)}"
-    element = h("table", h("thead", head), h("tbody", rows), cls="decision", style=size)
     has_misses = any(cell.is_missed for row in table.rows for cell in row.cells)
     notes = [*([f"{SIGNS['bad']} marks a miss."] if has_misses else []), *table.notes]
+    # The style sheet chooses a size of type at which the table fits on the printed page, beside all these texts.
+    text_characters = characters_above + sum(map(len, (*footnotes, *notes)))
+    size = f"--lines:{_lines(table, footnotes)};--characters:{_characters(table)};--text:{text_characters}"
+    element = h("table", h("thead", head), h("tbody", rows), cls="decision", style=size)
     return h(
         "div",
         scrollable("The decision", element),
@@ -58,6 +62,7 @@ def _name(row: Row, number: int | None) -> Markup:
         h("span", sign, cls="sign", role="img", aria_label=meaning),
         row.name,
         scope="row",
+        cls="short" if len(row.name) <= LONGEST_SHORT_NAME else None,
     )
 
 
@@ -69,9 +74,9 @@ def _cell(cell: Cell, footnotes: Mapping[str, str]) -> Markup:
 
 
 def _lines(table: DecisionTable, footnotes: Mapping[str, str]) -> int:
-    """The height of the rows. A remark may take two lines."""
+    """The height of the table. A remark may take two lines."""
     with_remarks = [row for row in table.rows if any(cell.remark for cell in row.cells)]
-    return len(table.rows) + (0 if footnotes else 2 * len(with_remarks))
+    return HEAD_LINES + len(table.rows) + (0 if footnotes else 2 * len(with_remarks))
 
 
 def _characters(table: DecisionTable) -> int:

@@ -17,7 +17,7 @@ from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.views.decision.words import decision_sentence
 from splitbrain.experiments.views.report.decision_table import decision_table_view
 from splitbrain.experiments.views.report.elements import note
-from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.markup import Child, Markup, h, join
 from splitbrain.experiments.views.report.tradeoff.figure import tradeoff_figure
 from splitbrain.experiments.views.report.tradeoff.labels import is_numbered
 from splitbrain.experiments.views.report.tradeoff.measures import trade_off
@@ -34,17 +34,10 @@ def decision_view(decision: Decision, heading: Child, reservations: Child) -> Ma
     """
     designs = {design.name: design.runs for design in decision.designs}
     chart = trade_off(designs, {design.name: design.is_accepted for design in decision.designs})
-    table = decision_table_view(decision, with_numbers=is_numbered(chart))
-    return h(
-        "header",
-        heading,
-        note(_what_ran(decision)),
-        _sentence(decision),
-        reservations,
-        h("div", table, tradeoff_figure(chart), cls="table-and-chart"),
-        id="decision",
-        cls="head answer",
-    )
+    texts = join((heading, note(_what_ran(decision)), _sentence(decision), reservations))
+    table = decision_table_view(decision, with_numbers=is_numbered(chart), characters_above=len(texts.striptags()))
+    below = h("div", table, tradeoff_figure(chart), cls="table-and-chart")
+    return h("header", texts, below, id="decision", cls="head answer")
 
 
 def _sentence(decision: Decision) -> Markup:

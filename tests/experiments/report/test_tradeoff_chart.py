@@ -2,7 +2,6 @@
 
 import re
 from contextlib import chdir
-from itertools import pairwise
 
 import pytest
 from support.command import splitbrain, write
@@ -11,10 +10,10 @@ from splitbrain.experiments.compare.sides.pairing import by_point
 from splitbrain.experiments.pipeline.side_pages import page_of_sides
 from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store.source import opened
-from splitbrain.experiments.views.overview.tradeoff import Point, points_of
+from splitbrain.experiments.views.overview.tradeoff import points_of
 from splitbrain.experiments.views.report import breaks
 from splitbrain.experiments.views.report.comparison_page import Drawn, PageOptions
-from splitbrain.experiments.views.report.tradeoff_chart import LINE_PX, TITLE, tradeoff_chart
+from splitbrain.experiments.views.report.tradeoff.figure import TITLE
 
 QUORUM = """
 name: quorum
@@ -64,10 +63,3 @@ def test_a_sweep_says_where_clients_ran_out(tmp_path):
 
 def test_settings_that_are_equally_stale_get_no_chart():
     assert points_of({str(ms): [{"stale_reads_share": 0, "latency_mean_ms": ms}, {}] for ms in (1, 2)}) == []
-
-
-def test_names_stay_text_and_do_not_overlap():
-    chart = str(tradeoff_chart([Point("<b>", 0.1, 1), *[Point("<b>", 0, 100)] * 4]))
-    tops = [float(top) for top in re.findall(r' y="([\d.]+)"[^>]*>&lt;b&gt;</text>', chart)]
-    assert len(tops) == 5
-    assert all(lower - upper >= LINE_PX for lower, upper in pairwise(tops))

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.views.report.markup import Child, Markup, h
-from splitbrain.experiments.views.report.tradeoff.labels import dot_labels, limit_labels
+from splitbrain.experiments.views.report.tradeoff.labels import dot_labels, is_numbered, limit_labels
 from splitbrain.experiments.views.report.tradeoff.measures import LimitLine, Measure, Reading, TradeOff
 from splitbrain.experiments.views.report.tradeoff.plane import (
     PLOT_PX,
@@ -47,7 +47,7 @@ LOOKS = {
     None: Look("undecided", "#3b7dd8", _DISC),
 }
 """By whether a design meets the expectations."""
-MEANINGS = {True: "meets the expectations", False: "does not"}
+MEANINGS = {True: "meets the expectations", False: "rejected"}
 
 
 class Drawing(NamedTuple):
@@ -81,8 +81,12 @@ def drawing(chart: TradeOff, x: Measure, y: Measure) -> Drawing:
 
 def explanation(chart: TradeOff) -> str:
     """What the marks mean."""
-    text = "A mark is the median over the seeds, and its bars are their range"
-    text += ", in the design's worst scenario for that metric." if chart.has_scenarios else "."
+    text = "A mark is a design, with its number" if is_numbered(chart) else "A mark is a design"
+    if any(reading.scenario for reading in chart.readings):
+        text += ", in its worst scenario for each metric"
+    text += "."
+    if any(reading.seeds.runs > 1 for reading in chart.readings):
+        text += " It lies at the median over the seeds, and its bars are their range."
     if any(measure.limits for measure in chart.measures):
         text += " Dashed lines are limits, and the side that misses is shaded."
     return text

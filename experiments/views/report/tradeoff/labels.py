@@ -35,7 +35,9 @@ def limit_labels(plane: Plane, dots: Sequence[Dot]) -> Iterator[Label]:
         beside_px = LINE_PX * (-0.6 if has_room_above else 0.6)
         on_left = Label(Spot(0, down_px), Offset(4, beside_px), text)
         on_right = Label(Spot(1, down_px), Offset(-4, beside_px), text)
-        yield min(on_left, on_right, key=lambda label: sum(map(label.box().may_overlap, marks)))
+        label = min(on_left, on_right, key=lambda label: sum(map(label.box().may_overlap, marks)))
+        marks.append(label.box())
+        yield label
 
 
 def _limit_text(metric: str, limit: LimitLine) -> str:

@@ -63,8 +63,9 @@ class TradeOff(NamedTuple):
     measures: Sequence[Measure]  # the first two are shown unless the reader chooses others
 
     @property
-    def has_scenarios(self) -> bool:
-        return any(reading and reading.scenario for measure in self.measures for reading in measure.readings)
+    def readings(self) -> list[Reading]:
+        """Those of all measures and designs."""
+        return [reading for measure in self.measures for reading in measure.readings if reading]
 
 
 class _Subject(NamedTuple):

@@ -16,7 +16,7 @@ LINE_PX = 14
 CHARACTER_PX = 7.4  # about that of a digit, in a wide font
 DOT_RADIUS_PX = 6
 GAP_PX = 9  # between a dot's centre and a label right beside it
-DETOUR_PX = 36  # how far from its dot a label goes to avoid a line
+DETOUR_PX = 48  # how far from its dot a label goes to avoid a line
 OVERHANG_PX = 8  # how far a label may stand beyond a side of the plotted area
 
 
