@@ -51,10 +51,10 @@ def dot_labels(
     chart: TradeOff, plane: Plane, dots: Sequence[Dot], *, beside: Sequence[Label]
 ) -> list[tuple[Dot, Label | None]]:
     """The labels of the dots, each None if it finds no room. Earlier dots get the better places."""
-    taken = [label.box() for label in beside] + [box_of_dot(dot.spot) for dot in dots]
     lines = [*plane.limit_lines(), *(bar for dot in dots for bar in plane.bars(dot))]
     # A horizontal line would strike a text through, while a vertical one leaves it legible.
-    room = Room(taken, [box_of_line(start, end) for start, end in lines if start.across != end.across])
+    horizontal = [box_of_line(start, end) for start, end in lines if start.across != end.across]
+    room = Room((dot.spot for dot in dots), labels=beside, lines=horizontal)
     return [(dot, room.place(dot.spot, text)) for dot, text in _texts(chart, dots)]
 
 

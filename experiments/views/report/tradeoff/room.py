@@ -4,7 +4,7 @@ A dot lies at a share of the width, and its label a number of pixels from it. So
 when the width changes, and a place counts as free only if it is free at all widths.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from math import hypot
 from operator import le
 from typing import NamedTuple
@@ -62,6 +62,18 @@ class Label(NamedTuple):
     offset: Offset
     text: str
 
+    def is_led_across(self, dot: Spot) -> bool:
+        """Whether the line to the label crosses another dot at some width, and so seems to come from that one."""
+        right_px, down_px = self.offset
+        length_px = hypot(right_px, down_px)
+        for width_px in WIDTHS_PX:
+            dot_right_px, dot_down_px = (dot.across - self.spot.across) * width_px, dot.down_px - self.spot.down_px
+            along_px = (dot_right_px * right_px + dot_down_px * down_px) / length_px
+            aside_px = abs(dot_right_px * down_px - dot_down_px * right_px) / length_px
+            if DOT_RADIUS_PX < along_px < length_px and aside_px < DOT_RADIUS_PX:
+                return True
+        return False
+
     def box(self) -> Box:
         spot, offset, text = self
         width_px = len(text) * CHARACTER_PX
@@ -99,18 +111,32 @@ _NEAR_OFFSETS = [offset for offset in _OFFSETS if hypot(*offset) <= DETOUR_PX]
 class Room:
     """The plotted area, as it fills with labels."""
 
-    def __init__(self, taken: Iterable[Box], lines: Iterable[Box]) -> None:
-        """No label covers what is `taken`. It covers `lines` only if it would otherwise be far from its dot."""
-        self._taken = list(taken)
+    def __init__(self, dots: Iterable[Spot], *, labels: Iterable[Label], lines: Iterable[Box]) -> None:
+        """No label covers a dot or another label. It covers a line only if it would otherwise be far from its dot."""
+        self._dots = set(dots)
+        self._taken = [*map(box_of_dot, self._dots), *(label.box() for label in labels)]
         self._lines = list(lines)
 
     def place(self, spot: Spot, text: str) -> Label | None:
-        """Take the nearest free place for a dot's label; None if there is none."""
-        for offsets, avoided in ((_NEAR_OFFSETS, self._taken + self._lines), (_OFFSETS, self._taken)):
-            for offset in offsets:
-                label = Label(spot, offset, text)
-                box = label.box()
-                if box.is_inside() and not any(map(box.may_overlap, avoided)):
-                    self._taken.append(box)
-                    return label
-        return None
+        """Take the best free place for a dot's label; None if there is none."""
+        label = next(self._best_first(spot, text), None)
+        if label:
+            self._taken.append(label.box())
+        return label
+
+    def _best_first(self, spot: Spot, text: str) -> Iterator[Label]:
+        for label in self._free(spot, text, _NEAR_OFFSETS):
+            if self._has_clear_line(label) and not any(map(label.box().may_overlap, self._lines)):
+                yield label
+        yield from filter(self._has_clear_line, self._free(spot, text, _OFFSETS))
+        yield from self._free(spot, text, _OFFSETS)
+
+    def _free(self, spot: Spot, text: str, offsets: Iterable[Offset]) -> Iterator[Label]:
+        for offset in offsets:
+            label = Label(spot, offset, text)
+            box = label.box()
+            if box.is_inside() and not any(map(box.may_overlap, self._taken)):
+                yield label
+
+    def _has_clear_line(self, label: Label) -> bool:
+        return not any(map(label.is_led_across, self._dots))
