@@ -233,7 +233,8 @@ class Runs(NamedTuple):
 
         An unknown metric gives an empty plot, and a warning that lists the metrics.
         """
-        from splitbrain.experiments.views.notebook.design_plot import design_plot, two_metrics_plot, unknown_metric
+        from splitbrain.experiments.pipeline.plots import two_metrics_plot
+        from splitbrain.experiments.views.notebook.design_plot import design_plot, unknown_metric
 
         stored = [run.stored for run in self.runs]
         for name in (metric,) if vertical is None else (metric, vertical):

@@ -20,4 +20,5 @@ Pages:
   side_pages.py      of several runs
   scenario_pages.py  of designs under scenarios
   bundle.py          puts the runs' own pages into the file of several
+  plots.py           the trade-off chart of a page, for a notebook
 """

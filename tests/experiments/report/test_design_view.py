@@ -146,7 +146,7 @@ def test_a_title_in_the_ui_sorts_the_designs(store):
 def test_a_failed_check_is_never_folded_away(tmp_path):
     file = FILE.replace("system: {raft: {election_timeout: 150ms..300ms}}", "system: {dynamo: {r: 1, w: 1}}")
     file = file.replace("{nodes: 3}", "{regions: {us-east-1: 1, eu-west-1: 2}}").replace("30/s", "30/s, keys: 1")
-    file += "check: [linearizable]\nexpect: [operations < 1, operations < 2, operations < 3]\n"
+    file += "check: [linearizable]\nexpect: [availability < 1%, availability < 2%, availability < 3%]\n"
     splitbrain("run", write(tmp_path, f"{file}matrix: {{cluster.fsync: [1ms, 2ms, 3ms]}}"), "--jobs", 1, store=tmp_path)
     page = page_of("week", store=tmp_path, folder=tmp_path)
     assert page.index('class="anomaly"') < page.index("1 more that failed")
