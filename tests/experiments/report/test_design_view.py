@@ -78,7 +78,7 @@ def ui_page(address, store):
 def page_of(*arguments, store, folder):
     said = splitbrain("report", *arguments, "-o", folder / "page.html", store=store)
     assert said.code == 0, said
-    return (folder / "page.html").read_text().partition("<template")[0]
+    return (folder / "page.html").read_text().partition("<template data-page")[0]
 
 
 @pytest.mark.parametrize(

@@ -43,7 +43,7 @@ def tradeoff_figure(chart: TradeOff) -> Markup | None:
         h("div", pairs.pop((0, 1)), data_pair="0 1", cls="shown-pair"),
         [h("template", pair, data_pair=f"{x} {y}") for (x, y), pair in pairs.items()],
         _legend(chart),
-        h("ol", [h("li", name) for name in chart.names], cls="numbered") if is_numbered(chart) else None,
+        _numbers(chart) if is_numbered(chart) else None,
         cls="tradeoff",
     )
 
@@ -70,6 +70,11 @@ def _menu(label: str, axis: str, measures: Sequence[Measure], *, chosen: int) ->
     ]
     # Without `autocomplete`, a browser may restore the menus on reloading, but not the chart.
     return h("label", label, " ", h("select", options, data_axis=axis, autocomplete="off"), data_part="tools")
+
+
+def _numbers(chart: TradeOff) -> Markup:
+    """The numbers are part of the text, since a saved chart would lack those of an ordered list."""
+    return h("ul", [h("li", f"{number}: {name}") for number, name in enumerate(chart.names, start=1)], cls="numbered")
 
 
 def _legend(chart: TradeOff) -> Markup:
