@@ -19,7 +19,10 @@ from splitbrain.experiments.measure.expect.grammar import (
 from splitbrain.experiments.measure.metric_titles import labels_text, title_of
 
 _RELATIONS = {">=": "is at least", "<=": "is at most", ">": "is above", "<": "is below", "==": "is", "!=": "is not"}
-_SUBJECTS = {"unknown_outcomes": "the number of unknown outcomes"}  # its title alone would read as a verdict
+_SUBJECTS = {
+    "unknown_outcomes": "the number of unknown outcomes",  # its title alone would read as a verdict
+    "stale_reads_share": "share of stale reads",
+}
 
 
 def parsed(text: str) -> Expectation | None:
