@@ -150,7 +150,7 @@ def run(
         )
     if not quiet:
         print_reused(sum(done.is_reused for done in finished), len(request.plans))
-    hint = partial(_tip_hint, finished, file, store, Changes(**changes)) if request.file else list
+    hint = partial(_tip_hint, finished, file, store, Changes(**changes)) if request.file else None
     analyse = partial(answer, finished, group, total=len(request.plans), is_full=full, hint=hint)
     result = answer_about_runs(analyse if quiet else partial(_with_progress, analyse, len(finished)), store, group)
     if request.originals:
@@ -339,7 +339,12 @@ def _tip_hint(finished: list[Finished], file: str, store: Path, changes: Changes
 
 
 def answer(
-    finished: list[Finished], group: str, *, total: int, is_full: bool = False, hint: Callable[[], list[str]] = list
+    finished: list[Finished],
+    group: str,
+    *,
+    total: int,
+    is_full: bool = False,
+    hint: Callable[[], list[str]] | None = None,
 ) -> Answer:
     """The answer about the runs of one command. `hint` gives further lines for the screen of a complete group."""
     if len(finished) > 1:
@@ -374,7 +379,7 @@ def answer(
         if not has_screen:
             return
         if total > 1 or not is_full or shown_survival(runs_with_summaries(finished)):
-            more = hint() if is_complete else []
+            more = hint() if hint and is_complete else []
             print_runs(out, finished, group, judgement, total=total, is_full=is_full, ending=ending, more=more)
             return
         for done in finished:

@@ -30,23 +30,23 @@ def decision_of_group(runs: Sequence[StoredRun], budgets: Budgets) -> Decision |
     if not any(objectives_of(run.plan) for run in runs) or lost_runs(runs):
         return None
     complete = [run for run in runs if run.state == "complete"]  # a resumed sweep has repeated the others
-    return decision_of(sides_by(complete, _design_name_among(complete)), budgets)
+    sides = sides_by(complete, _design_name_among(complete))
+    return _decision([side.runs for side in sides], name_sides(sides), budgets)
 
 
 def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision | None:
-    """The decision between the sides. There is none if they lack runs, or are one design on two fabrics."""
-    if comparison.lost or compared_fabrics(comparison):
+    """The decision between the sides, unless they are one design on two fabrics.
+
+    There is none if a run of theirs is lost or filtered out, since that may be the worst.
+    """
+    if comparison.lost or any(side.filtered_out for side in comparison.sides) or compared_fabrics(comparison):
         return None
     assert comparison.names is not None  # only the parts of a comparison have none
     return _decision([comparison.runs[side.letter] for side in comparison.sides], comparison.names, budgets)
 
 
-def decision_of(sides: Sequence[Runs], budgets: Budgets) -> Decision | None:
-    """The decision between some sides, which lack no run. They get the names and the order of the table of designs."""
-    return _decision([side.runs for side in sides], name_sides(sides), budgets)
-
-
 def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budgets) -> Decision | None:
+    """The designs get the names and the order that they have in the table of designs."""
     design_name = _design_name_among([run for runs in sides for run in runs])
     runs_by_design: dict[str, list[Run]] = {}
     for index in names.order:

@@ -5,19 +5,22 @@ from collections.abc import Mapping, Sequence
 from math import inf
 from typing import NamedTuple
 
-from splitbrain.experiments.define.plan.scenarios import row_title, scenario_of
+from splitbrain.experiments.define.plan.scenarios import is_baseline, row_title, scenario_of
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.measure.expect.limits import with_failures
 from splitbrain.experiments.results.decision.budget import Budget
-from splitbrain.experiments.results.decision.objectives import judged_value, limit_of, objectives_of
+from splitbrain.experiments.results.decision.objectives import is_objective, judged_value, limit_of, objectives_of
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.judge.judge import group_runs, judged_line
-from splitbrain.experiments.results.overview.broken import all_broken
+from splitbrain.experiments.results.judge.judge import group_runs, judge_group, judged_line
+from splitbrain.experiments.results.overview.broken import all_broken, unmet
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE
+from splitbrain.experiments.results.overview.expectations import parsed
 from splitbrain.experiments.results.store import Expected
+from splitbrain.experiments.results.store.summary import SCHEDULE
 
 LEAST_DESIGNS = 2
+UNTESTED = "a step was not carried out"
 WORST_FIRST: tuple[Holds, ...] = (False, "unknown", True)
 
 
@@ -67,13 +70,19 @@ class JudgedDesign(NamedTuple):
     def is_accepted(self) -> bool:
         """Whether it meets its objectives, and all its runs are ok."""
         is_any_missed = any(result.is_missed for result in self.results.values())
-        return not is_any_missed and all(run.summary.ok for run in self.runs)
+        is_any_unmet = any(not result.is_expected for result in self.other_results)
+        return not is_any_missed and not is_any_unmet and all(run.summary.ok for run in self.runs)
+
+    @property
+    def faults(self) -> frozenset[str]:
+        """What is equal in two designs that ran under the same scenarios, or the same schedule."""
+        plans = (plan for plan, _ in self.runs if not is_baseline(plan))
+        return frozenset(plan.scenario.name if plan.scenario else repr(plan.chaos) for plan in plans)
 
 
 class Decision(NamedTuple):
-    objectives: Sequence[str]  # their texts without the names of variants, in the order of the file
+    objectives: Sequence[str]  # their texts without the names of designs
     designs: Sequence[JudgedDesign]  # those that are accepted come first
-    unjudged: Sequence[str]  # the names of the designs to which no objective applies
     corner: str = ""  # `nodes/fsync`, if a table names the designs by their values alone
     short_names: Mapping[str, str] = {}  # then `3/1ms` for `nodes=3 fsync=1ms`
 
@@ -82,45 +91,55 @@ class Decision(NamedTuple):
         return [design for design in self.designs if design.is_accepted]
 
     @property
+    def results(self) -> list[Result]:
+        return [result for design in self.designs for result in design.results.values()]
+
+    @property
     def limits(self) -> set[str]:
-        """The objectives on metrics, as the file has them. The decision says all that is to be said if one fails."""
-        lines = (result.line for design in self.designs for result in design.results.values())
-        return {line.text for line in lines if line.references}
+        """The objectives on metrics, as the file has them, whose failures need no words beyond the decision's table."""
+        with_reasons = {result.line.text for result in self.results if result.worst.expected.reason}
+        lines = (result.line for result in self.results if result.line.references)
+        return {line.text for line in lines if limit_of(line) or line.text not in with_reasons}
 
 
 def decide(runs_by_design: Mapping[str, Sequence[Run]]) -> Decision | None:
-    """The decision between some designs, none of which lacks a run; None unless two of them have objectives."""
+    """The decision between some designs, none of which lacks a run; None if the file asks for no choice."""
     designs = [judged_design(name, runs) for name, runs in runs_by_design.items()]
-    judged = [design for design in designs if design.results]
-    if len(judged) < LEAST_DESIGNS:
+    if len(designs) < LEAST_DESIGNS or not _asks_for_choice(designs):
         return None
-    return Decision(
-        objectives=list(dict.fromkeys(text for design in judged for text in design.results)),
-        designs=sorted(judged, key=lambda design: not design.is_accepted),
-        unjudged=[design.name for design in designs if not design.results],
-    )
+    objectives = dict.fromkeys(text for design in designs for text in design.results)
+    return Decision(list(objectives), sorted(designs, key=lambda design: not design.is_accepted))
+
+
+def _asks_for_choice(designs: Sequence[JudgedDesign]) -> bool:
+    """A file that expects a failure or compares designs demonstrates something, unless all must meet one objective.
+
+    Its objectives say only what each design is good at, so a decision would accept the design that it shows to fail.
+    """
+    if any(all(text in design.results for design in designs) for text in designs[0].results):
+        return True
+    texts = {text for design in designs for plan, _ in design.runs for text in (*plan.expect, *plan.group_expect)}
+    return bool(texts) and all(line and is_objective(line) for line in map(parsed, texts))
 
 
 def judged_design(name: str, runs: Sequence[Run]) -> JudgedDesign:
     """A design with the result of each of its objectives."""
     lines: dict[str, expect.Expectation] = {}
     runs_by_text: dict[str, dict[str, list[Run]]] = {}  # and then by scenario
-    for scenario, of_scenario in _by_scenario(runs).items():
+    has_variants = len({plan.variant for plan, _ in runs}) > 1
+    for scenario, of_scenario in by_scenario_title(runs).items():
         for run in of_scenario:
             for line in objectives_of(run.plan):
-                text = _without_variants(line)
+                scenarios = (*line.variants, *line.scenarios) if has_variants else line.scenarios
+                text = f"under {', '.join(scenarios)}: {line.unscoped}" if scenarios else line.unscoped
                 lines.setdefault(text, line)
                 runs_by_text.setdefault(text, {}).setdefault(scenario, []).append(run)
     results = {text: _result(line, runs_by_text[text]) for text, line in lines.items()}
     return JudgedDesign(name, runs, results, _other_results(runs))
 
 
-def _without_variants(line: expect.Expectation) -> str:
-    return f"under {', '.join(line.scenarios)}: {line.unscoped}" if line.scenarios else line.unscoped
-
-
-def _by_scenario(runs: Sequence[Run]) -> dict[str, list[Run]]:
-    """By title. A design has several variants only if they differ in their faults, so they count as scenarios."""
+def by_scenario_title(runs: Sequence[Run]) -> dict[str, list[Run]]:
+    """The runs of one design. If it has several variants, they differ only in their faults, and so are scenarios."""
     by_name: dict[str | None, list[Run]] = {}
     for run in runs:
         scenario = scenario_of(run.plan)
@@ -163,8 +182,7 @@ def _result(line: expect.Expectation, runs_by_scenario: Mapping[str, Sequence[Ru
 
 def _run_result(line: expect.Expectation, run: Run, scenario: str) -> RunResult:
     """A run keeps the result that it stored. It stores none for a line that counts runs."""
-    texts = [own.text for own in objectives_of(run.plan) if _without_variants(own) == _without_variants(line)]
-    stored = next((expected for expected in run.summary.expect if expected.text in texts), None)
+    stored = next((expected for expected in run.summary.expect if expected.text == line.text), None)
     today = judged_line(line.text, group_runs([run])[0])
     if stored is None or stored.holds == today.holds:
         return RunResult(run, scenario, stored or today, judged_value(line, run.summary))
@@ -208,5 +226,9 @@ def _other_results(runs: Sequence[Run]) -> list[OtherResult]:
         objectives = {line.checker or line.text for line in objectives_of(plan)}
         for broken in all_broken(summary):
             if broken.name not in objectives:
-                counts[broken.headline, broken.outcome == EXPECTED_FAILURE] += 1
+                headline = UNTESTED if broken.name == SCHEDULE else broken.headline
+                counts[headline, broken.outcome == EXPECTED_FAILURE] += 1
+    of_group = [line for line in judge_group(runs) if not is_objective(expect.parse(line.text))]
+    for broken in unmet(of_group, {}):
+        counts[broken.headline, False] = len(runs)
     return [OtherResult(headline, count, is_expected) for (headline, is_expected), count in counts.items()]

@@ -1,7 +1,7 @@
 """Puts a decision into words: its sentence, the cells of its table, its notes, and what used the error budgets."""
 
 from collections.abc import Iterator
-from math import inf
+from math import inf, isclose
 from typing import NamedTuple
 
 from splitbrain.experiments.measure import expect
@@ -24,6 +24,7 @@ NOT_APPLICABLE = "-"
 MOST_NAMES = 8  # of designs in the sentence; the table has all
 MOST_PERIODS = 3  # that are named for one budget
 LEAST_PART = 0.1  # of a run's bad requests; a period with fewer is not among the worst
+ROUNDING = 0.001  # the whole run is named unless the named periods are this close to it
 DIGITS = range(3, 10)  # a value gets the fewest of these that tell it from its limit
 
 
@@ -82,7 +83,7 @@ def _cell(result: Result | None) -> Cell:
     mark = {True: "", False: MISSED, "unknown": UNKNOWN}[result.holds]
     remark = " ".join(filter(None, (_scenarios_text(result), _runs_text(result))))
     value = value_text(result)
-    return Cell("" if value == UNKNOWN else value, mark, remark, result.is_missed)
+    return Cell("" if result.worst.expected.holds == "unknown" else value, mark, remark, result.is_missed)
 
 
 def value_text(result: Result) -> str:
@@ -107,7 +108,7 @@ def beside_limit(value: float, limit: Limit) -> str:
 
 
 def _scenarios_text(result: Result) -> str:
-    if not result.missed_scenarios:
+    if not result.missed_scenarios or len(result.line.scenarios) == 1:  # the heading names that one
         return ""
     worst, *others = result.missed_scenarios
     return f"under {worst} and {counted(len(others), 'more scenario')}" if others else f"under {worst}"
@@ -131,7 +132,7 @@ def _checks_cell(design: JudgedDesign) -> Cell:
 
 
 def _notes(decision: Decision) -> Iterator[str]:
-    results = [result for design in decision.designs for result in design.results.values()]
+    results = decision.results
     if any(result.worst.scenario for result in results):
         yield "Each value is from the design's worst seed and scenario."
     elif any(len(result.runs) > 1 for result in results):
@@ -142,8 +143,8 @@ def _notes(decision: Decision) -> Iterator[str]:
             of_answers = percentile._replace(of_answers=True)
             yield f"A request without an answer counts as too slow; `{of_answers}` limits only the answers."
             break
-    if decision.unjudged:
-        yield f"No expectation applies to {', '.join(first_few(list(decision.unjudged), MOST_NAMES))}."
+    if len({design.faults for design in decision.designs}) > 1:
+        yield "The designs did not all run under the same faults."
 
 
 def worst_run_text(design: JudgedDesign, result: Result) -> str:
@@ -160,7 +161,7 @@ def worst_periods_text(budget: Budget) -> str:
     first, *others = worst or periods[:1]
     texts = [f"{period_text(first)}: {used_text(budget, first.counted)}{' of the budget' if budget.allowed else ''}"]
     texts += [f"{period_text(period)}: {used_text(budget, period.counted)}" for period in others]
-    if sum(period.counted.bad for period in (first, *others)) < budget.whole.bad:
+    if not isclose(sum(period.counted.bad for period in (first, *others)), budget.whole.bad, rel_tol=ROUNDING):
         texts.append(f"whole run: {used_text(budget, budget.whole)}")
     return "; ".join(texts)
 

@@ -27,7 +27,7 @@ class _Row(NamedTuple):
 
 
 def budgets_section(decision: Decision) -> list[Section]:
-    """None if no objective has a budget."""
+    """The section of a page; the list is empty if no objective has a budget."""
     parts: list[Child] = []
     for objective in decision.objectives:
         rows = []

@@ -74,8 +74,8 @@ class ComparedSides(NamedTuple):
     @property
     def decided(self) -> set[str]:
         """The texts of the expectations whose results are in the table of the decision."""
-        designs = self.decision.designs if self.decision else ()
-        return {result.line.text for design in designs for result in design.results.values()}
+        results = self.decision.results if self.decision else ()
+        return {result.line.text for result in results}
 
 
 class SideTables(NamedTuple):
@@ -134,10 +134,7 @@ def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, opt
 def decision_head(decision: Decision, heading: Child, compared: ComparedSides, outcome: GroupOutcome) -> Markup:
     """The decision, with all else that is amiss. A design that it rejects is a result, and so gets no banner."""
     problems = [h("p", with_code(line), cls="unmet") for line in outcome.without(compared.decided).problems]
-    reservations = _untested(compared.columns)
-    if not outcome.is_complete:
-        reservations.insert(0, "Not complete: some runs did not finish, so the decision lacks them.")
-    return decision_view(decision, heading, (problems, map(caveat, reservations)))
+    return decision_view(decision, heading, (problems, map(caveat, _untested(compared.columns))))
 
 
 def sections_after_decision(decision: Decision, answer: Child) -> list[Section]:

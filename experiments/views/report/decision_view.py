@@ -55,9 +55,8 @@ def _what_ran(decision: Decision) -> str:
 
 def _scenarios_text(decision: Decision) -> str:
     titles: dict[str, None] = {}
-    for design in decision.designs:
-        for result in design.results.values():
-            titles |= dict.fromkeys(sorted(run.scenario for run in result.runs if run.scenario))
+    for result in decision.results:
+        titles |= dict.fromkeys(sorted(run.scenario for run in result.runs if run.scenario))
     return f"Scenarios: {joined(list(titles), most=MOST_FAULTS, separator='; ')}." if titles else ""
 
 

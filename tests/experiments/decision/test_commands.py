@@ -78,7 +78,7 @@ def test_a_failed_check_rejects_a_design_whose_limits_hold(run):
 def test_an_unknown_result_is_a_miss_and_keeps_its_reason(run):
     said = run(expect=["latency_p99_9_ms < 1s"])
     assert "0 of 2 designs meet the expectations." in said.out
-    assert "unknown: no value" in said.out
+    assert said.out.splitlines()[-1].split() == ["slow", "unknown"]
     assert "needs at least 1,000" in said.out
 
 
@@ -100,3 +100,28 @@ def test_a_group_that_lacks_a_run_has_no_decision(run, tmp_path):
     assert splitbrain("rm", first, "--yes", store=tmp_path / "runs").code == 0
     for command in ("show", "compare"):
         assert "decision" not in splitbrain(command, "@last-group", "--json", store=tmp_path / "runs").document
+
+
+def test_a_filter_that_drops_a_seed_leaves_no_decision(run, tmp_path):
+    run(repeat=2)
+    compared = splitbrain("compare", "@last-group", "--where", "seed = 1", "--json", store=tmp_path / "runs")
+    assert "decision" not in compared.document
+
+
+def test_a_demonstration_has_a_decision_only_with_an_objective_for_all_designs(run):
+    lines = ["fast: latency_p50_ms < 30ms", "slow: availability > 1%"]
+    assert "decision" in run("--json", expect=lines).document
+    lines.append("slow: latency_p50_ms > 30ms")
+    assert "decision" not in run("--json", expect=lines).document
+    assert "decision" in run("--json", expect=[*lines, "availability > 2%"]).document
+
+
+def test_an_expected_failure_that_does_not_come_rejects_its_design(run):
+    fast = designs_in(run("--json", expect=["availability > 1%", "fast.latency_p50_ms > 1s"]))["fast"]
+    assert (fast["meets"], fast["checks"]) == (False, ["fast.latency_p50_ms > 1s failed"])
+
+
+def test_a_design_without_the_others_faults_is_remarked_on(run):
+    said = run(variants={"hit": {"chaos": OUTAGE}, "spared": {}}, expect=["2 * latency_p99_ms <= 2s"])
+    assert "The designs did not all run under the same faults." in said.out
+    assert "requests got no answer, which counts as too slow" in said.out

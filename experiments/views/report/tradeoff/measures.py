@@ -3,12 +3,12 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
-from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.expect import Expectation, limited_percentile
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.measure.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.results.decision.decision import by_scenario_title
 from splitbrain.experiments.results.decision.objectives import judged_value, limit_of, objectives_of
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -152,21 +152,11 @@ def _in_scope(runs: Sequence[Run], lines: Sequence[Expectation]) -> list[Run]:
 def _worst_reading(runs: Sequence[Run], metric: str, line: Expectation | None, *, is_low_worse: bool) -> Reading | None:
     """The values in the scenario with the worst seed, so that their range ends at the value that decides."""
     readings = []
-    by_scenario = _by_scenario(runs)
-    for scenario, of_scenario in by_scenario.items():
+    for scenario, of_scenario in by_scenario_title(runs).items():
         values = [judged_value(line, summary) if line else summary.metrics.get(metric) for _, summary in of_scenario]
         bounds = [is_lower_bound(metric, summary.metrics) for _, summary in of_scenario]
         if seeds := over_seeds(values, bounds):
-            readings.append(Reading(seeds, scenario if len(by_scenario) > 1 else ""))
+            readings.append(Reading(seeds, scenario))
     if is_low_worse:
         return min(readings, key=lambda reading: (reading.seeds.low, reading.seeds.median), default=None)
     return max(readings, key=lambda reading: (reading.seeds.high, reading.seeds.median), default=None)
-
-
-def _by_scenario(runs: Iterable[Run]) -> dict[str, list[Run]]:
-    """The variants of one design differ only in their faults, so they count as scenarios."""
-    by_scenario: dict[str, list[Run]] = {}
-    for run in runs:
-        scenario = scenario_of(run.plan)
-        by_scenario.setdefault(scenario.selector if scenario else run.plan.variant or "", []).append(run)
-    return by_scenario

@@ -71,7 +71,8 @@ def trigger_of(file: DesignFile, designs: Sequence[Design], *, path: str, range_
     try:
         sizes = setting.sizes_in(range_text) if range_text else setting.sizes_around_file()
     except BadRequest as error:
-        raise BadRequest(f"--trigger {path}{range_text and '='}{range_text}: {error}") from error
+        as_typed = f"{path}={range_text}" if range_text else path
+        raise BadRequest(f"--trigger {as_typed}: {error}") from error
     in_file = next((index for index, size in enumerate(sizes) if size == setting.in_file), None)
     return Trigger(path, tuple(map(str, sizes)), in_file)
 
