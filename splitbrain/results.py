@@ -234,9 +234,10 @@ class Runs(NamedTuple):
         An unknown metric gives an empty plot, and a warning that lists the metrics.
         """
         from splitbrain.experiments.pipeline.plots import two_metrics_plot
-        from splitbrain.experiments.views.notebook.design_plot import design_plot, unknown_metric
+        from splitbrain.experiments.views.notebook.design_plot import design_plot, stored_name, unknown_metric
 
         stored = [run.stored for run in self.runs]
+        metric, vertical = stored_name(stored, metric), vertical and stored_name(stored, vertical)
         for name in (metric,) if vertical is None else (metric, vertical):
             if warning := unknown_metric(stored, name):
                 warnings.warn(warning, stacklevel=2)

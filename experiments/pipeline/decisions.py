@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from math import inf
 from typing import Literal, TypeAlias
 
 from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
@@ -13,9 +14,11 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.plan.scenarios import design_of, has_fault_variants
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
+from splitbrain.experiments.measure.expect import Expectation
+from splitbrain.experiments.measure.metrics.operations import PER_MILLE
 from splitbrain.experiments.results.decision.budget import Budget, allowed_share
-from splitbrain.experiments.results.decision.decision import Decision, Result, decide
-from splitbrain.experiments.results.decision.objectives import objectives_of
+from splitbrain.experiments.results.decision.decision import Decision, Result, RunResult, decide
+from splitbrain.experiments.results.decision.objectives import Limit, limit_of, objectives_of
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
@@ -81,14 +84,38 @@ def _titled_designs(side_title: str, designs: Sequence[Runs]) -> dict[str, list[
 
 def _with_budget(result: Result, budgets: Budgets) -> Result:
     is_wanted = budgets == "all" or result.holds is False
-    if not is_wanted or allowed_share(result.line) is None or result.worst.value is None:
+    if not is_wanted or allowed_share(result.line) is None:
         return result
-    count = partial(_count_budget, result)
-    budget = remembered_of_summaries([result.worst.run], ("budget", result.line.text), Budget | None, count)
-    return result._replace(budget=budget)
+    most_share = -1.0
+    for candidate in _possible_spenders(result):
+        count = partial(_count_budget, result.line, candidate.run)
+        budget = remembered_of_summaries([candidate.run], ("budget", result.line.text), Budget | None, count)
+        if budget and budget.whole.bad_share > most_share:
+            most_share, result = budget.whole.bad_share, result._replace(budget=budget, spender=candidate)
+    return result
 
 
-def _count_budget(result: Result) -> Budget | None:
+def _possible_spenders(result: Result) -> list[RunResult]:
+    """The runs that may have used most of a budget, the worst first.
+
+    That is the worst run, except for a latency: a run with a lower percentile may have more requests beyond the limit.
+    """
+    worst, limit = result.worst, limit_of(result.line)
+    if worst.value is None or limit is None:
+        return []
+    if limit.metric.name not in PER_MILLE:
+        return [worst]
+    others = [other for other in result.runs[1:] if other.expected.holds == worst.expected.holds]
+    return [worst, *(other for other in others if other.value is not None and _may_be_slow(limit, other.run))]
+
+
+def _may_be_slow(limit: Limit, run: Run) -> bool:
+    """False if a run's summary shows that it answered all these requests in time."""
+    metrics, labels = run.summary.metrics, limit.metric.labels
+    return bool(metrics.get(f"failed{labels}")) or metrics.get(f"latency_max_ms{labels}", inf) >= limit.bound
+
+
+def _count_budget(line: Expectation, run: Run) -> Budget | None:
     from splitbrain.experiments.pipeline.budgets import budget_of  # lazy: it imports numpy, and the cache may have it
 
-    return budget_of(result.line, result.worst.run)
+    return budget_of(line, run)

@@ -35,11 +35,13 @@ def tip_command(plans: Sequence[Plan], file: str, sets: Mapping[str, str]) -> st
         return ""
     variants = {plan.variant for plan in plans}
     if any(design.variant not in variants and (design.displacing or design.not_given) for design in designs):
-        return ""  # `tip` takes all variants, and these values may suit only those that ran
+        return ""  # `tip` validates all variants, and these values may suit only those that ran
     path = longest_fault(design.tree for design in designs if design.variant in variants)
     if path is None or any(path.startswith(f"{axis}.") for design in designs for axis in design.matrix):
         return ""  # a matrix of whole steps would replace the size
     words = ["splitbrain", "tip", file, "--by", "expect", "--trigger", path]
+    if any(design.variant not in variants for design in designs):
+        words += [word for variant in sorted(filter(None, variants)) for word in ("--variant", variant)]
     for setting, text in sets.items():
         words += ["--set", f"{setting}={text}"]
     return shlex.join(words)

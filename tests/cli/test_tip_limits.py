@@ -77,3 +77,11 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     said = splitbrain(*asked, "--json", store=store)
     assert f"reused {before} of" in said.err
     assert saved.read_text().count("\n") == said.document["runs"]
+
+
+def test_the_hint_keeps_the_variant_that_ran_and_only_that_is_searched(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    write(tmp_path, OUTAGE + "variants: {a: {}, b: {cluster.fsync: 2ms}}", "outage.yaml")
+    (hint,) = re.findall(r"breaking point: `splitbrain (.*)`", splitbrain("run", "outage.yaml", "--variant", "b").out)
+    assert [limit["design"] for limit in splitbrain(*shlex.split(hint), "--json").document["limits"]] == ["b"]
+    assert "no such variant" in splitbrain("tip", "outage.yaml", "--by", "expect", "--variant", "c").err

@@ -1,6 +1,7 @@
 """`splitbrain tip`: find the smallest trigger after which a service does not recover, or misses an expectation."""
 
 import json
+import re
 import shlex
 import sys
 import time
@@ -79,6 +80,7 @@ _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=
     "--trigger", metavar="PATH[=MILDEST..WORST]", help="The size that is varied, such as chaos.0.surge.factor=1..20."
 )
 @click.option("--seeds", type=WholeNumber(1, 100), help=f"Seeds of each case: {SEEDS}, or with --by expect the file's.")
+@click.option("--variant", multiple=True, help="With --by expect, search this variant only; may be repeated.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--combined", is_flag=True, help="Try every combination of the matrix, not one change at a time.")
 @click.option("--every-size", is_flag=True, help="Try every size, to find worse ones that do no harm.")
@@ -116,6 +118,8 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
 
 
 def _by_recovery(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
+    if options["variant"]:
+        raise BadRequest("--variant needs --by expect; a search by recovery takes the whole file")
     progress = Progress(console(sys.stderr))
     tipping = tipping_of(
         file,
@@ -144,7 +148,8 @@ def _by_recovery(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
 
 def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
     progress = Progress(console(sys.stderr))
-    design_file = DesignFile(file, overrides(Changes(sets=options["sets"])), seeds=options["seeds"])
+    sets = overrides(Changes(sets=options["sets"]))
+    design_file = DesignFile(file, sets, seeds=options["seeds"], variants=options["variant"])
     search = LimitSearch(design_file, store, trigger=options["trigger"], told=progress.show)
     found: Limits = _found(search, progress, every_size=options["every_size"])
     chosen = found.most_tolerant()
@@ -156,7 +161,8 @@ def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Ans
     commands = {}
     if limit.fails_at is not None:
         commands[f"Run {limit.design} where it fails"] = search.run_command(chosen, limit.place)
-    page = _written(limits_page(found, commands), store / f"tip-{found.experiment}.expect.html", show=options["show"])
+    name = re.sub(r"[^\w.-]+", "-", f"tip-{found.experiment}.{found.trigger}")  # each trigger keeps its page
+    page = _written(limits_page(found, commands), store / f"{name}.html", show=options["show"])
     lines = [
         *confirmed.lines(passes=f"{limit.design} holds at", fails=f"{limit.design} fails at"),
         *_next_steps(commands.values(), page),

@@ -18,6 +18,10 @@ class Count(NamedTuple):
     bad: float
     total: float
 
+    @property
+    def bad_share(self) -> float:
+        return self.bad / self.total if self.total else 0.0
+
 
 class PeriodCount(NamedTuple):
     time: str  # `10-20 s`

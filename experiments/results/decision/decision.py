@@ -40,7 +40,8 @@ class Result(NamedTuple):
     holds: Holds
     runs: Sequence[RunResult]  # the worst first
     missed_scenarios: Sequence[str]  # their titles, the worst first
-    budget: Budget | None = None  # in the worst run; None unless it has one, and a view needs it
+    budget: Budget | None = None  # None unless it has one, and a view needs it
+    spender: RunResult | None = None  # the run of that budget, which used most of it
 
     @property
     def worst(self) -> RunResult:

@@ -4,7 +4,7 @@ from math import isfinite
 from typing import Any
 
 from splitbrain.experiments.results.decision.budget import Budget, Count
-from splitbrain.experiments.results.decision.decision import Decision, JudgedDesign, Result
+from splitbrain.experiments.results.decision.decision import Decision, JudgedDesign, Result, RunResult
 from splitbrain.experiments.views.decision.words import decision_sentence, value_text
 
 
@@ -28,20 +28,23 @@ def _result_record(text: str, result: Result) -> dict[str, Any]:
         "holds": result.holds,
         "value": worst.value if worst.value is not None and isfinite(worst.value) else None,
         "value_text": value_text(result),
-        "run": worst.run.summary.run,
-        "seed": worst.run.plan.seed,
-        "scenario": worst.scenario or None,
+        **_run_record(worst),
         "missed_scenarios": list(result.missed_scenarios),
-        "budget": _budget_record(result.budget) if result.budget else None,
+        "budget": _budget_record(result.budget, result.spender) if result.budget and result.spender else None,
     }
 
 
-def _budget_record(budget: Budget) -> dict[str, Any]:
+def _run_record(result: RunResult) -> dict[str, Any]:
+    return {"run": result.run.summary.run, "seed": result.run.plan.seed, "scenario": result.scenario or None}
+
+
+def _budget_record(budget: Budget, spender: RunResult) -> dict[str, Any]:
     periods = []
     for period in budget.periods:
         spans_ms = [list(span_ms) for span_ms in period.spans_ms]
         periods.append({"title": period.title, "spans_ms": spans_ms, **_count_record(budget, period.counted)})
     return {
+        **_run_record(spender),
         "unit": budget.unit,
         "allowed": budget.allowed,
         **_count_record(budget, budget.whole),

@@ -139,7 +139,7 @@ def _notes(decision: Decision) -> Iterator[str]:
         yield "Each value is from the design's worst seed."
     for result in results:
         percentile = expect.limited_percentile(result.line.claim)
-        if percentile and result.holds is False and result.worst.expected.reason:
+        if percentile and result.holds is False and unanswered_share(result.line, result.worst.run):
             of_answers = percentile._replace(of_answers=True)
             yield f"A request without an answer counts as too slow; `{of_answers}` limits only the answers."
             break
@@ -148,8 +148,8 @@ def _notes(decision: Decision) -> Iterator[str]:
 
 
 def worst_run_text(design: JudgedDesign, result: Result) -> str:
-    """`raft under region cut, seed 2`."""
-    worst = result.worst
+    """The run of a result's budget: `raft under region cut, seed 2`."""
+    worst = result.spender or result.worst
     where = f"{design.name} under {worst.scenario}" if worst.scenario else design.name
     return f"{where}, seed {worst.run.plan.seed}" if len({run.plan.seed for run in design.runs}) > 1 else where
 

@@ -5,13 +5,18 @@ from collections.abc import Sequence
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan.scenarios import scenario_of
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import MetricName, same_metric
 from splitbrain.experiments.measure.metric_titles import title_with_unit
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.notebook.plots import PLOTS, Plot, spread
+
+
+def stored_name(runs: Sequence[StoredRun], metric: str) -> str:
+    """A metric's name as the runs have it, whatever the order of its labels."""
+    return same_metric(metric, {name for run in runs for name in run.metrics}) or metric
 
 
 def unknown_metric(runs: Sequence[StoredRun], metric: str) -> str:

@@ -16,7 +16,7 @@ from splitbrain.experiments.views.report.words import SIGNS
 MOST_COLUMNS = 8  # with more periods, each row lists its own
 ABOUT = (
     "An expectation on a share of requests allows some bad ones, which are its budget. "
-    "These are the shares of it that each design used in its worst run. Point at one for its counts."
+    "These are the shares of it that each design used, in the run that used most."
 )
 
 

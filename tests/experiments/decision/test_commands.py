@@ -125,3 +125,12 @@ def test_a_design_without_the_others_faults_is_remarked_on(run):
     said = run(variants={"hit": {"chaos": OUTAGE}, "spared": {}}, expect=["2 * latency_p99_ms <= 2s"])
     assert "The designs did not all run under the same faults." in said.out
     assert "requests got no answer, which counts as too slow" in said.out
+
+
+def test_the_budget_of_a_latency_is_that_of_the_run_with_most_slow_requests(run):
+    slower = [{"at": "1s", "delay": {"nodes": "all", "time": "5ms"}}]
+    scenarios = {"slower": slower, "frozen": [OUTAGE[0] | {"for": "400ms"}]}
+    said = run("--json", scenarios=scenarios, expect=["latency_p50_ms < 100ms"])
+    (result,) = designs_in(said)["fast"]["expectations"]
+    assert (result["scenario"], result["budget"]["scenario"]) == ("slower", "frozen")
+    assert result["budget"]["bad"] > 0

@@ -152,6 +152,12 @@ def test_in_any_order_the_point_fails_and_all_that_was_tried_below_it_holds(fail
     assert {0, in_file, max(0, point - 1)} <= tried
 
 
+def test_a_load_that_holds_in_the_file_is_searched_only_upwards():
+    fails = [True, False, False, False, True]
+    trigger = Trigger("", ("",) * len(fails), 2, starts_in_file=True)
+    assert in_lockstep({0: first_failure(trigger)}, lambda indexes: {0: fails[indexes[0]]}) == {0: 4}
+
+
 @pytest.mark.parametrize(("availabilities", "holds"), [((1, 0.5, 1), True), ((1, 0.5, 0.5), False)])
 def test_a_line_on_a_share_of_the_runs_is_judged_by_all_seeds(tmp_path, availabilities, holds):
     text = FILE.replace("90%", "90% in 60% of runs") + "repeat: 3"

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.measure.expect import Expectation, limited_percentile
+from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
@@ -92,6 +93,7 @@ def trade_off(designs: Designs, meets: Mapping[str, bool], *, metrics: Sequence[
         if any(measure.readings) and measure.title not in titles:
             measures.append(measure)
     measures.sort(key=lambda measure: not measure.tells_designs_apart)
+    _put_another_metric_second(measures)
 
     asked_for = []
     for metric in metrics:
@@ -99,6 +101,15 @@ def trade_off(designs: Designs, meets: Mapping[str, bool], *, metrics: Sequence[
         asked_for.append(next(with_limits, None) or _measure(designs, metric, ()))
     others = [measure for measure in measures if measure not in asked_for]
     return TradeOff(list(designs), [meets.get(name) for name in designs], [*asked_for, *others])
+
+
+def _put_another_metric_second(measures: list[Measure]) -> None:
+    """Two availabilities rise and fall together, so they show no trade-off."""
+    for index, measure in enumerate(measures):
+        is_another = MetricName.parse(measure.metric).metric != MetricName.parse(measures[0].metric).metric
+        if is_another and measure.tells_designs_apart:
+            measures.insert(1, measures.pop(index))
+            return
 
 
 def _limits_by_subject(designs: Designs) -> dict[_Subject, list[Expectation]]:

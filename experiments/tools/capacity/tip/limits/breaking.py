@@ -129,9 +129,14 @@ class LimitSearch:
 def first_failure(trigger: Trigger) -> Search:
     """Search from the mildest size on, since a worse fault does not always do more harm.
 
-    The file's own size is always tried, so that the result never seems to contradict `run`.
+    The file's own size is always tried, so that the result never seems to contradict `run`. A search for a load starts
+    there: at a low rate a single failed request may miss a limit, which says nothing about capacity.
     """
     sizes = len(trigger.sizes)
+    if trigger.starts_in_file and trigger.in_file is not None:
+        if (yield trigger.in_file):
+            return (yield from search.between(-1, trigger.in_file))
+        return (yield from search.first_among([*range(trigger.in_file, sizes - 1, DOUBLING), sizes - 1], sizes))
     found = yield from search.first_among([*range(0, sizes - 1, DOUBLING), sizes - 1], sizes)
     if trigger.in_file is not None and (yield trigger.in_file) and trigger.in_file < found:
         found = yield from search.between(-1, trigger.in_file)

@@ -2,7 +2,7 @@
 
 import json
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -13,6 +13,7 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import require
 from splitbrain.experiments.define.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.selection import selects
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.document import Tree
 from splitbrain.experiments.define.spec.load import read_extended, spec_of
@@ -20,6 +21,7 @@ from splitbrain.experiments.define.spec.overrides import NOTHING, VARIANTS, valu
 from splitbrain.experiments.define.spec.points import combinations, has_scenarios, with_overrides
 from splitbrain.experiments.results.decision.objectives import objectives_of
 from splitbrain.experiments.text.bad_request import BadRequest
+from splitbrain.experiments.text.near_words import did_you_mean
 from splitbrain.experiments.text.short_path import near
 
 COMMAND = "tip --by expect"
@@ -41,9 +43,12 @@ class Design(NamedTuple):
 class DesignFile:
     """An experiment file with the values of the command line."""
 
-    def __init__(self, path: Path, sets: Mapping[str, str], *, seeds: int | None = None) -> None:
+    def __init__(
+        self, path: Path, sets: Mapping[str, str], *, seeds: int | None = None, variants: Sequence[str] = ()
+    ) -> None:
         """Args:
         seeds: how many, from the file's first on; None: those of the file.
+        variants: those to search; by default all.
 
         Raises: InvalidFile; BadRequest if its designs can have no breaking point.
         """
@@ -53,16 +58,21 @@ class DesignFile:
         if has_scenarios(with_overrides(self._tree, sets)):
             raise BadRequest(
                 f"{near(path)} has scenarios, and {COMMAND} varies one fault of the file's own `chaos:`; "
-                "leave them out with --set scenarios=null"
+                "write the fault that you want to vary there, and leave the scenarios out with --set scenarios=null"
             )
         self.plans = unfold(spec_of(self._tree, path, sets), fabric=SIMULATOR)  # at the file's own sizes
         _require_limits(self.plans, path)
+        known = list(dict.fromkeys(plan.variant for plan in self.plans if plan.variant))
+        for variant in variants:
+            if variant not in known:
+                raise BadRequest(f"--variant {variant}: the file has no such variant; {did_you_mean(variant, known)}")
+        self._variants = variants
         if seeds is not None:
             self.sets |= {"seed": str(self.plans[0].seed), "repeat": str(seeds)}
 
     def designs(self, without_axis: str | None = None) -> list[Design]:
         """The designs in the file's order. A trigger that is an axis of the matrix takes the place of that axis."""
-        points = list(combinations(self._tree, self.sets))
+        points = [point for point in combinations(self._tree, self.sets) if selects(self._variants, point.variant)]
         given: dict[str | None, set[str]] = {}
         for point in points:
             given.setdefault(point.variant, set()).update(point.given)

@@ -28,6 +28,7 @@ class Trigger(NamedTuple):
     path: str  # such as chaos.0.for
     sizes: tuple[str, ...]  # from the mildest to the worst, as `--set` takes them
     in_file: int | None  # the index of the file's own size
+    starts_in_file: bool = False  # the search goes outwards from that size
 
 
 def path_of(file: DesignFile, said: str | None) -> str:
@@ -74,7 +75,7 @@ def trigger_of(file: DesignFile, designs: Sequence[Design], *, path: str, range_
         as_typed = f"{path}={range_text}" if range_text else path
         raise BadRequest(f"--trigger {as_typed}: {error}") from error
     in_file = next((index for index, size in enumerate(sizes) if size == setting.in_file), None)
-    return Trigger(path, tuple(map(str, sizes)), in_file)
+    return Trigger(path, tuple(map(str, sizes)), in_file, starts_in_file=setting.is_load and not range_text)
 
 
 class _Setting:
@@ -90,6 +91,10 @@ class _Setting:
             self.in_file = size_of(self.written)
         except BadRequest:
             self.in_file = None
+
+    @property
+    def is_load(self) -> bool:
+        return self.path.startswith("workload.") and self.in_file is not None and self.in_file.units != TIMES
 
     def sizes_in(self, range_text: str) -> list[Size]:
         """The sizes of a range that the user gave."""
@@ -129,8 +134,7 @@ class _Setting:
             worst = size._replace(number=Decimal(self._longest_ns()))
         if size.has_unit("") and size.number >= 1:  # a count, or a factor that does nothing at 1
             return size._replace(number=Decimal(1)), worst
-        is_load = self.path.startswith("workload.") and size.units != TIMES
-        mildest = min(size.number, worst.number) / (LOWER_LOAD if is_load else MILDER)
+        mildest = min(size.number, worst.number) / (LOWER_LOAD if self.is_load else MILDER)
         return size._replace(number=mildest), worst
 
     def _longest_ns(self) -> int:
