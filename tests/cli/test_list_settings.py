@@ -117,7 +117,7 @@ def test_a_run_without_the_setting_matches_neither_way(tmp_path):
     ("option", "text", "says"),
     [
         ("--where", "system.raft.prevote=true", "did you mean system.raft.pre_vote?"),
-        ("--where", "fsync=10ms", "did you mean cluster.fsync?"),
+        ("--where", "fsinc=10ms", "did you mean cluster.fsync?"),
         ("--where", "cluster.fsync=2ms AND availabilty > 0", "did you mean availability?"),
         ("--where", "cluster.fsync=10", "it needs a unit: 10ms or 10s?"),
         ("--where", "cluster.fsync>slow", "'slow' is not a time"),

@@ -8,7 +8,6 @@ from support.stores.made_store import make_run
 
 from splitbrain.experiments.results.store.filters import RunFilter, filtered
 from splitbrain.experiments.results.store.index import entries
-from splitbrain.experiments.tools.ui.table import filters
 
 P99 = "latency_p99_ms"
 ALL_ANSWERED, FEW_FAILED, MANY_FAILED, ALL_FAILED, UNMEASURED = SEEDS = range(5)
@@ -99,10 +98,8 @@ def test_each_view_says_why_the_limit_fails(tmp_path, keys):
         assert re.search(REASON, " ".join(view.split()))
 
 
-def test_the_filter_of_the_ui_agrees(store, monkeypatch):
-    monkeypatch.setattr(filters, "store", lambda: store)
-    runs = entries(store)
-    assert filters.short_matches(runs, "p99<20ms") == {run.folder for run in runs if run.seed == ALL_ANSWERED}
+def test_the_short_name_of_a_percentile_agrees(store):
+    assert [run.seed for run in filtered(store, entries(store), RunFilter(where="p99<20ms"))] == [ALL_ANSWERED]
 
 
 def test_no_screen_shows_the_values_of_all_requests(tmp_path):

@@ -7,7 +7,6 @@ from support.command import splitbrain
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.results.store.filters import RunFilter, select_entries
-from splitbrain.experiments.text.bad_request import BadRequest
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +30,5 @@ def test_tags_that_no_run_has_together_lead_to_the_condition_for_any(store):
 @pytest.mark.parametrize(
     ("term", "seeds"), [("tag:ship", [0]), ("-tag:ship", [1, 2]), ("variant:b", [2]), ("seed:1", [1])]
 )
-def test_a_short_term_of_the_ui_is_refused_with_its_sql(store, term, seeds):
-    with pytest.raises(BadRequest) as refusal:
-        seeds_where(store, f"{term} OR tag:main")
-    assert seeds_where(store, str(refusal.value).partition("; write ")[2]) == seeds
+def test_a_short_term_selects_runs(store, term, seeds):
+    assert seeds_where(store, term) == seeds

@@ -97,7 +97,7 @@ def test_a_condition_is_refused_exactly_if_set_refuses_a_value(store, first, sec
         ("availability < 99", "write 99%"),
         ("failed <= 5%", "failed is a count"),
         ("state != 'compelte'", "did you mean complete?"),
-        ("experiment = 12e4567", "needs single quotes: '12e4567'"),
+        ("digest = 12e4567", "needs single quotes: '12e4567'"),
         ("fabric NOT IN ('sim', 'rey')", "did you mean ray?"),
     ],
 )

@@ -50,11 +50,13 @@ def listed(client, **query):
         ("nodes>=3 faults:partition", 8),
         ("raft p50<3ms", 2),
         ("raft latency_p50_ms<3", 2),
-        ("answered>50% rate<=100/s throughput>1/s", 8),
-        ("answered>100%", 0),
+        ("availability>50% rate<=100/s throughput_ops_s>1/s", 8),
+        ("availability>100%", 0),
         ("linearizable=invalid", 4),
         ("tag:none", 0),
-        ("p99<", 8),
+        ("nothing-has-this", 0),
+        ("ok", 8),
+        ("result:ok", 8),
     ],
 )
 def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, text, count):
@@ -64,11 +66,11 @@ def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, 
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("fsnyc=1", "did you mean fsync"),
-        ("p99<soon", "not an amount"),
-        ("p99<5%", "not measured"),
+        ("fsnyc=1", "did you mean cluster.fsync"),
+        ("p99<soon", "no run has a column, metric or setting soon"),
+        ("p99<5%", "a time is compared with a plain number or share"),
         ("fsync>1", "unit"),
-        ("answered<99", "write 99%"),
+        ("availability<99", "write 99%"),
         ("result:not ok", '"not ok"'),
         ("linearizable=false", "one of passed"),
     ],
@@ -167,7 +169,7 @@ def starred(page, column):
 
 def test_downtime_is_shown_only_on_request_and_with_its_margin(client_of, swept_once):
     client = client_of(swept_once)
-    assert 'data-name="longest outage"' in shown(client)
+    assert 'data-name="no answers"' in shown(client)
     assert 'data-name="downtime' not in shown(client) + shown(client, by="group")
     assert 'data-name="downtime (late_margin 1s)"' in shown(client, sort="downtime_ms")
     assert "downtime (late_margin 1s) against cluster.fsync" in shown(client, "/compare", y="downtime_ms")

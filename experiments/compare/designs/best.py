@@ -102,7 +102,10 @@ def _reads_the_same(value: Value, best: Value) -> bool:
 
 
 def _may_win(row: DesignRow, column: DesignColumn) -> bool:
-    """False if the row may owe its value to a fault that did not happen to it."""
+    """False if the row may owe its value to a fault that did not happen to it, or to results that are wrong."""
+    verdicts = (verdict for run in row.case_runs for verdict in run.summary.verdicts.values())
+    if any(verdict.valid is False for verdict in verdicts):
+        return False
     if row.not_run and not column.is_calm:
         return False
     if row.verdict is None:

@@ -14,7 +14,11 @@ _TOKEN = re.compile(
 OPENING, CLOSING = ("(", "[", "{", "case"), (")", "]", "}", "end")
 STARTS_OF_QUERIES = ("select", "from", "with")
 MAX_NESTING = 50  # deeper parentheses are one term, and so only SQL
-SHORT_METRICS = {"p50": "latency_p50_ms", "p99": "latency_p99_ms"}  # as `list` heads its columns
+SHORT_METRICS = {
+    "p50": "latency_p50_ms",
+    "p95": "latency_p95_ms",
+    "p99": "latency_p99_ms",
+}
 
 Token: TypeAlias = re.Match[str]
 
@@ -35,6 +39,18 @@ def terms_of(condition: str) -> list[Term]:
 def tokens_of(text: str) -> list[Token]:
     """The words, signs and quoted texts, without comments."""
     return [token for token in _TOKEN.finditer(text) if not token["comment"]]
+
+
+def pieces_of(term: str) -> list[str]:
+    """Split a term at the blanks that stand outside quotes, brackets and CASE."""
+    spans: list[tuple[int, int]] = []
+    for token, depth in _with_depths(tokens_of(term)):
+        is_inside = depth > 0 or token[0].lower() in CLOSING
+        if spans and (is_inside or spans[-1][1] == token.start()):
+            spans[-1] = spans[-1][0], token.end()
+        else:
+            spans.append(token.span())
+    return [term[start:end] for start, end in spans]
 
 
 def with_terms_replaced(condition: str, replacements: Mapping[Term, str]) -> str:

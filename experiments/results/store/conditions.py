@@ -1,4 +1,4 @@
-"""The condition of `--where` and of the UI's filter: expectations, comparisons of settings and SQL on the table `runs`.
+"""The condition of `--where` and of the UI's filter: expectations, settings, short terms and SQL on the table `runs`.
 
 DuckDB evaluates the whole condition. Before that, each term that is not SQL is decided for every run, and a column
 with the results takes its place. A result may be unknown, which NOT leaves unknown, as in SQL.
@@ -12,8 +12,8 @@ from typing import TypeAlias
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.measure import expect
+from splitbrain.experiments.results.store import short_terms
 from splitbrain.experiments.results.store.condition_terms import (
-    SHORT_METRICS,
     Term,
     check_structure,
     terms_of,
@@ -32,15 +32,17 @@ from splitbrain.experiments.results.store.limit_terms import limit_in
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query
 from splitbrain.experiments.results.store.setting_terms import NAME, Results, with_blanks, with_flags
-from splitbrain.experiments.results.store.term_errors import why_not_sql, why_refused
+from splitbrain.experiments.results.store.term_errors import FORMS, needs_value, why_not_sql, why_refused
 from splitbrain.experiments.results.store.views import RUNS
 from splitbrain.experiments.results.store.whole_designs import of_whole_designs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
 
-Shorthand: TypeAlias = Callable[[str], Results | None]
+Reading: TypeAlias = Results | str | None
+"""What becomes of a term: its results, another condition that means the same, or None if it stays as it is."""
 
-SHORT_METRIC = re.compile(rf"(?<![\w.])(?:{'|'.join(SHORT_METRICS)})\b")
+MOST_REWRITES = 10  # `raft -nodes>=5` takes three: its space, its minus, and the end of its path
+TRUTHS = ("true", "false", "null", "0", "1")  # words that are conditions in SQL
 WORDS = {"fabric": tuple(FABRIC_TABLE), "state": (*STATES, "unreadable")}  # the columns whose values are all known
 ON_WORDS = re.compile(
     rf"""(?:runs\.)?"?(?P<column>{"|".join(WORDS)})"?\s*(?:==?|!=|<>|(?:not\s+)?in)"""
@@ -53,14 +55,18 @@ WITH_EXPONENT = re.compile(r"(?:runs\.)?(?P<column>\w+)\s*(?:==?|!=|<>)\s*(?P<va
 class Conditions:
     """Evaluates conditions on some runs of a store."""
 
-    def __init__(self, store: Path, candidates: Sequence[Entry], shorthand: Shorthand = lambda _: None) -> None:
+    def __init__(
+        self, store: Path, candidates: Sequence[Entry], *, plans: ListedPlans | None = None, is_search: bool = False
+    ) -> None:
         """
         Args:
-            shorthand: decides a term that `--where` would refuse, raises BadRequest, or returns None to refuse it too.
+            plans: those that earlier conditions on this store have read.
+            is_search: a word that no run has selects none, as in a field for searching. Otherwise it is an error.
         """
         self.store = store
         self.candidates = candidates
-        self.shorthand = shorthand
+        self.plans = plans or ListedPlans(store)
+        self.is_search = is_search
         self.metrics = dict.fromkeys(metric for entry in candidates for metric in entry.metrics)
         self.columns = dict.fromkeys((*RUNS, *self.metrics))
         self.judge = ExpectationJudge(store, candidates)
@@ -71,31 +77,48 @@ class Conditions:
         Args:
             by_design: a term on metrics or checks holds for all runs of a design, or for none.
         """
-        terms = terms_of(condition)
-        decided = self._decide(condition, terms, self._by_design if by_design else self._as_expectation)
+        read, as_typed = self._by_design if by_design else self._without_query, condition.strip()
+        for _ in range(MOST_REWRITES):
+            terms = terms_of(condition)
+            readings = _read(terms, read, as_typed)
+            if not _texts_among(readings):
+                try:
+                    return self._matches(condition, _results_among(readings))
+                except QueryError, BadRequest:
+                    check_structure(condition)
+                # Only now is each term tried by itself, since that takes a query for each.
+                readings |= _read([term for term in terms if term not in readings], self._unless_accepted, as_typed)
+            if not _texts_among(readings):
+                break
+            condition = with_terms_replaced(condition, _texts_among(readings))
+        else:
+            raise BadRequest(f"it can't be read; {FORMS}")
         try:
-            return self._matches(condition, decided)
-        except QueryError, BadRequest:
-            check_structure(condition)
-        # Only now is each term tried by itself, since that takes a query for each.
-        decided |= self._decide(condition, [term for term in terms if term not in decided], self._unless_accepted)
-        try:
-            return self._matches(condition, decided)
+            return self._matches(condition, _results_among(readings))
         except QueryError as error:
             raise BadRequest(why_not_sql(condition, error)) from error
 
-    def _decide(self, condition: str, terms: Sequence[Term], results_of: Shorthand) -> dict[Term, Results]:
-        decided = {}
-        for term in terms:
-            try:
-                results = results_of(term.text)
-            except BadRequest as error:
-                if term.text == condition.strip():
-                    raise
-                raise BadRequest(f"in `{term.text}`: {error}") from error
-            if results is not None:
-                decided[term] = results
-        return decided
+    def _without_query(self, term: str) -> Reading:
+        """Read a term that can't be SQL: words, fields, or an expectation."""
+        parts = short_terms.parts_of(term)
+        if not all(self._is_word_or_field(part.removeprefix("-")) for part in parts):
+            return self._as_expectation(term)
+        if len(parts) > 1 or term.startswith("-"):
+            return _written_out(parts)
+        if field := short_terms.FIELD.fullmatch(term):
+            return short_terms.field_results(field["name"], field["value"], self.candidates)
+        results = short_terms.word_results(term, self.candidates)
+        if not self.is_search and not any(results.values()):
+            is_setting = term in self._paths
+            raise BadRequest(needs_value(term) if is_setting else short_terms.no_such_word(term, self.candidates))
+        return results
+
+    def _is_word_or_field(self, term: str) -> bool:
+        """A column of numbers or truths, such as `ok`, is a condition in SQL, and no word to search for."""
+        name = term.strip('"').lower().removeprefix("runs.")
+        is_text = name in RUNS and "VARCHAR" in RUNS[name].kind
+        is_sql = name in TRUTHS or (name in self.columns and not is_text)
+        return bool(short_terms.FIELD.fullmatch(term) or (short_terms.WORD.fullmatch(term) and not is_sql))
 
     def _as_expectation(self, term: str) -> Results | None:
         """None if the term is no expectation, or was SQL or a setting before conditions took expectations."""
@@ -113,42 +136,63 @@ class Conditions:
             return None
         return self.judge.results(line)
 
-    def _by_design(self, term: str) -> Results | None:
-        """None unless the term is an expectation, or SQL on a metric."""
-        results = self._as_expectation(term)
-        names = (name[0].strip('"').lower().removeprefix("runs.") for name in NAME.finditer(term))
-        if results is None and any(name in self.metrics for name in names):
+    def _by_design(self, term: str) -> Reading:
+        """Like `_without_query`, but a term on metrics or checks has the result of each run's design."""
+        if all(self._is_word_or_field(part.removeprefix("-")) for part in short_terms.parts_of(term)):
+            return self._without_query(term)
+        reading: Reading = self._as_expectation(term)
+        if reading is None:
+            reading = self._unless_accepted(term)
+            if isinstance(reading, str) or not self._names_result(term):
+                return reading
+        if reading is None:
             holding, failing = self.matches(term), self.matches(f"NOT ({term})")
-            results = {folder: folder in holding for folder in holding | failing}
-        if results is None:
-            results = self._with_short_metrics(term)
-        return None if results is None else of_whole_designs(results, self.candidates)
+            reading = {folder: folder in holding for folder in holding | failing}
+        return of_whole_designs(reading, self.candidates)
 
-    def _unless_accepted(self, term: str) -> Results | None:
-        """None for SQL or a setting, and else the results of another reading. Raises BadRequest if there is none."""
+    def _names_result(self, term: str) -> bool:
+        """Whether a term names a metric or a check."""
+        names = {name[0].strip('"').lower().removeprefix("runs.") for name in NAME.finditer(term)}
+        checks = {check for entry in self.candidates for check in entry.verdicts}
+        compared = short_terms.COMPARISON.fullmatch(term)
+        if compared and compared["name"] in short_terms.FIELDS:  # its value may be `failed`, like the metric
+            return False
+        return not names.isdisjoint(self.metrics) or bool(compared and compared["name"] in checks)
+
+    def _unless_accepted(self, term: str) -> Reading:
+        """None for SQL or a setting, and else another reading. Raises BadRequest if there is none."""
         try:
             self._matches(term, {})
-        except BadRequest:
-            if (results := self._with_blanks(term)) is None:
+        except (QueryError, BadRequest) as error:
+            if (reading := self._as_short_term(term)) is not None:
+                return reading
+            if isinstance(error, BadRequest):
                 raise
-            return results
-        except QueryError as error:
-            for results_of in (self.shorthand, self._with_blanks, self._with_short_metrics):
-                if (other_results := results_of(term)) is not None:
-                    return other_results
             raise BadRequest(why_refused(term, error, self.columns, self._paths)) from error
         return None
 
-    def _with_blanks(self, term: str) -> Results | None:
-        return with_blanks(term, self._settings, self._paths)
-
-    def _with_short_metrics(self, term: str) -> Results | None:
-        """The results of an expectation that has `p99` for `latency_p99_ms`; None for any other term."""
-        written_out = SHORT_METRIC.sub(lambda short: SHORT_METRICS[short[0]], term)
-        return self._as_expectation(written_out) if written_out != term else None
+    def _as_short_term(self, term: str) -> Reading:
+        parts = short_terms.parts_of(term)
+        try:
+            if (results := with_blanks(term, self._settings, self._paths)) is not None:
+                return results
+        except BadRequest:
+            if len(parts) == 1:  # otherwise the blanks stand between terms, and not in a value
+                raise
+        if len(parts) > 1 or term.startswith("-"):
+            return _written_out(parts)
+        if (results := short_terms.named_results(term, self.candidates)) is not None:
+            return results
+        written_out = short_terms.with_whole_metrics(term)
+        if written_out == term and term.partition(".")[0] not in self.columns:
+            written_out = short_terms.with_whole_path(term, self._distinct_settings)
+        return written_out if written_out != term else None
 
     def _matches(self, condition: str, decided: Mapping[Term, Results]) -> set[str]:
         """Raises QueryError, or BadRequest for an impossible value or a wrong comparison of a setting."""
+        for term, results in decided.items():
+            if term.text == condition.strip():  # nothing is left for SQL
+                return {folder for folder, holds in results.items() if holds}
         columns = {term: f"term {number}" for number, term in enumerate(decided, 1)}
         sql = with_terms_replaced(condition, {term: f'"{column}"' for term, column in columns.items()})
         flags = {column: decided[term] for term, column in columns.items()}
@@ -170,13 +214,45 @@ class Conditions:
 
     @cached_property
     def _settings(self) -> dict[str, dict[str, str]]:
-        plans = ListedPlans(self.store)
-        return {entry.folder: plans.settings(entry) for entry in self.candidates if not entry.problem}
+        return {entry.folder: self.plans.settings(entry) for entry in self.candidates if not entry.problem}
+
+    @cached_property
+    def _distinct_settings(self) -> list[dict[str, str]]:
+        by_setup = {entry.setup: self._settings[entry.folder] for entry in self.candidates if not entry.problem}
+        return list(by_setup.values())
 
     @cached_property
     def _paths(self) -> dict[str, None]:
-        distinct = {entry.setup: self._settings[entry.folder] for entry in self.candidates if not entry.problem}
-        return dict.fromkeys(path for of_run in distinct.values() for path in of_run if path not in self.columns)
+        return dict.fromkeys(path for of_run in self._distinct_settings for path in of_run if path not in self.columns)
+
+
+def _read(terms: Sequence[Term], read: Callable[[str], Reading], as_typed: str) -> dict[Term, Results | str]:
+    """The terms that get a reading. An error names its term, unless the user typed nothing else."""
+    readings = {}
+    for term in terms:
+        try:
+            reading = read(term.text)
+        except BadRequest as error:
+            if term.text == as_typed:
+                raise
+            raise BadRequest(f"in `{term.text}`: {error}") from error
+        if reading is not None:
+            readings[term] = reading
+    return readings
+
+
+def _texts_among(readings: Mapping[Term, Results | str]) -> dict[Term, str]:
+    return {term: reading for term, reading in readings.items() if isinstance(reading, str)}
+
+
+def _results_among(readings: Mapping[Term, Results | str]) -> dict[Term, Results]:
+    return {term: reading for term, reading in readings.items() if not isinstance(reading, str)}
+
+
+def _written_out(parts: Sequence[str]) -> str:
+    """Terms that stood side by side. A minus selects the runs that its term does not, also if that is unknown."""
+    terms = (f"({part[1:]}) IS NOT TRUE" if part.startswith("-") else part for part in parts)
+    return " AND ".join(terms)
 
 
 def _check_word(term: str) -> None:

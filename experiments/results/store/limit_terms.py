@@ -47,6 +47,6 @@ def limit_in(sql: str) -> LimitTerm | None:
     with suppress(expect.MalformedExpectation):
         lines = tuple(expect.parse(comparison, ()) for comparison in comparisons_in(text))
         is_sql = not any(line.of_group or line.variants or line.scenarios for line in lines)
-        if is_sql and any(expect.limited_percentile(line.claim) for line in lines):
+        if is_sql and "%" not in text and any(expect.limited_percentile(line.claim) for line in lines):
             return LimitTerm(lines, is_negated=bool(NOT_BETWEEN.search(text)))
     return None

@@ -44,7 +44,7 @@ def with_flags(condition: str, settings: Settings, paths: Collection[str]) -> tu
         position, path = token.end(), dotted_path(token["name"] or "")
         if path in paths and (comparison := COMPARISON.match(condition, position)):
             column = f"setting {len(flags) + 1}"
-            flags[column] = compare_setting(path, comparison["sign"], _unquoted(comparison["value"]), settings)
+            flags[column] = compare_setting(path, comparison["sign"], unquoted(comparison["value"]), settings)
             sql += f'{condition[copied : token.start()]}"{column}"'
             copied = position = comparison.end()
     return sql + condition[copied:], flags
@@ -65,7 +65,7 @@ def with_blanks(term: str, settings: Settings, paths: Collection[str]) -> Result
     return results if is_stored or is_one_value else None
 
 
-def _unquoted(value: str) -> str:
+def unquoted(value: str) -> str:
     quote = value[0]
     return value[1:-1].replace(2 * quote, quote) if quote in "'\"" else value
 

@@ -20,7 +20,6 @@ FORMS = "write terms such as availability > 99%, cluster.fsync >= 5ms or fabric 
 LABELS = re.compile(r"\[\s*[A-Za-z][^\]]*\]")
 WITH_UNIT = re.compile(r"(?<![\w.])\d+(?:[.,]\d+)?(?:%(?!\s*\d)|/?[^\W\d]+)")
 VERDICT = re.compile(r"\bis\s+(?!not\b|null\b)\w+$")
-SHORT_TERM = re.compile(r"(?P<minus>-?)(?P<name>[\w.]+):\s*(?P<value>[^\s:]+)")  # as in the filter of the UI
 SUBQUERY = re.compile(r"\bselect\b", re.IGNORECASE)
 
 
@@ -41,30 +40,16 @@ def why_refused(term: str, error: QueryError, columns: Collection[str], paths: C
             return why_of_group(line)
         as_expectation = ""
     return (
-        _short_term(term)
-        or _unquoted_text(term, error)
+        _unquoted_text(term, error)
         or _wrong_name(term, error, columns, paths)
         or _wrong_expectation(term, as_expectation)
         or why_not_sql(term, error)
     )
 
 
-def _short_term(term: str) -> str:
-    """The error for `tag:main` or `fabric:sim`, with the same in SQL; empty for any other term."""
-    short = SHORT_TERM.fullmatch(term.strip())
-    if not short:
-        return ""
-    name, value = short["name"], short["value"].strip("'\"")
-    if name in ("tag", "tags"):
-        condition = f"list_contains(tags, '{value}')"
-    elif name == "result":
-        return "NAME:VALUE works only in the filter of `ui`; write ok, NOT ok, or a state, as in state = 'failed'"
-    elif name in RUNS and RUNS[name].kind == "VARCHAR":
-        column = '"group"' if name == "group" else name
-        condition = f"{column} = '{value}'"
-    else:
-        condition = f"{name} = {value}"
-    return f"NAME:VALUE works only in the filter of `ui`; write {'NOT ' if short['minus'] else ''}{condition}"
+def needs_value(path: str) -> str:
+    """The error for a setting that stands alone."""
+    return f"compare {path} with a value, by =, !=, <, <=, > or >="
 
 
 def _wrong_name(term: str, error: QueryError, columns: Collection[str], paths: Collection[str]) -> str:
@@ -85,7 +70,7 @@ def _wrong_name(term: str, error: QueryError, columns: Collection[str], paths: C
         is_unbound = name == _unbound_name(error)
         if name in paths:
             if not is_compared and (dot or is_unbound):
-                return f"compare {name} with a value, by =, !=, <, <=, > or >="
+                return needs_value(name)
         elif dot or is_unbound or (is_compared and token.start() == 0):
             return _no_such_name(name, columns, paths)
     return ""

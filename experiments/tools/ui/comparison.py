@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from flask import Blueprint, Response, request
 
 from splitbrain.experiments.compare import Runs
+from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.compare.sides.tagged import newest
 from splitbrain.experiments.compare.sides.titles import name_sides
@@ -14,8 +15,8 @@ from splitbrain.experiments.tools.ui.layout import address, menu
 from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.reports import sides_response
 from splitbrain.experiments.tools.ui.rows import SEEDS_OF, Row, rows_by_tag, rows_named, rows_of
-from splitbrain.experiments.tools.ui.served import name_of
-from splitbrain.experiments.tools.ui.table.listing import FACETS, matching_folders, rows_with
+from splitbrain.experiments.tools.ui.served import name_of, store
+from splitbrain.experiments.tools.ui.table.listing import FACETS, folders_by_menus, matching_folders, rows_with
 from splitbrain.experiments.views.report.markup import h
 
 routes = Blueprint("comparison", __name__)
@@ -55,16 +56,19 @@ def compare() -> Response:
         menu("Baseline", "baseline", titles, next(iter(titles))),
         h("a", "List", href=_list_address(picked), cls="button"),
     )
-    return sides_response(list(sides.values()), readable, lost, actions)
+    compared = list(sides.values())
+    if not picked:
+        in_scope = folders_by_menus([facet for facet in FACETS if facet != "result"])
+        compared = with_filtered_out(store(), compared, readable.of(entries), in_scope=in_scope)
+    return sides_response(compared, readable, lost, actions)
 
 
 def _matching_designs() -> list[Row]:
-    """The rows that pass the filters. Of a group that passes them only in part, its variants that do."""
-    matching = matching_folders()
-    of_variants = {entry.folder for row in rows_with(matching, "variant") for entry in row.entries}
+    """The runs that `compare` would select with the same filters. A group that has only some is split into variants."""
+    matching = matching_folders(by_design=True)
     rows = []
     for row in rows_with(matching):
-        kept = [entry for entry in row.entries if entry.folder in of_variants]
+        kept = [entry for entry in row.entries if entry.folder in matching]
         rows += [row] if len(kept) == len(row.entries) else rows_of(kept, "variant")
     return rows
 

@@ -17,16 +17,6 @@ RESULTS = {
 """Each result, with its style and its sign."""
 
 
-def result_of(entry: Entry) -> str:
-    """A key of RESULTS."""
-    if entry.state != "complete":
-        return entry.state
-    has_failure = False in entry.verdicts.values() or False in entry.unmet.values()
-    if entry.ok:
-        return "failed as expected" if has_failure else "ok"
-    return "not ok" if has_failure else "unknown"
-
-
 def result_text(result: str) -> str:
     """A key of RESULTS in words. An unknown run does not pass, so it is not ok, as in the terminal."""
     return "not ok: unknown" if result == "unknown" else result

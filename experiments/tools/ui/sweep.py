@@ -11,9 +11,9 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.results.overview.margins import with_margin
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.run_result import result_of
 from splitbrain.experiments.tools.ui.layout import live, menu
 from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
-from splitbrain.experiments.tools.ui.results import result_of
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.table.best import USUAL_METRIC
 from splitbrain.experiments.tools.ui.table.cells import value_text

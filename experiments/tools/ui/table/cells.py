@@ -9,11 +9,12 @@ from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.results.store.listed_plans import with_peers
+from splitbrain.experiments.results.store.run_result import result_of
 from splitbrain.experiments.text.amounts import PRECISE, number_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.group_result import group_result
 from splitbrain.experiments.tools.ui.layout import address, changed_address
-from splitbrain.experiments.tools.ui.results import RESULTS, badge, result_of, result_text
+from splitbrain.experiments.tools.ui.results import RESULTS, badge, result_text
 from splitbrain.experiments.tools.ui.rows import Row, rows_of, titles_of_groups
 from splitbrain.experiments.tools.ui.served import served_entries
 from splitbrain.experiments.tools.ui.table.listing import PAGE_ROWS, Listing

@@ -5,11 +5,11 @@ from collections.abc import Sequence
 
 from flask import request
 
+from splitbrain.experiments.results.store.short_terms import FIELDS
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.tools.ui.layout import address, changed_address, live, menu
 from splitbrain.experiments.tools.ui.rows import KINDS
 from splitbrain.experiments.tools.ui.served import served_entries
-from splitbrain.experiments.tools.ui.table.filters import FIELDS
 from splitbrain.experiments.tools.ui.table.listing import FACETS, Listing
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 

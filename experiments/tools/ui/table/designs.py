@@ -9,11 +9,10 @@ from splitbrain.experiments.compare.designs.of_group import table_of_sides
 from splitbrain.experiments.compare.designs.table import DesignTable
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.compare.sides.split import split_runs
-from splitbrain.experiments.define.plan.plan import matrix_label
-from splitbrain.experiments.define.scenario import PLACE, SCENARIO
 from splitbrain.experiments.pipeline.designs import design_screen
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.whole_designs import design_in_group
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.sort_keys import SortKey
@@ -98,17 +97,12 @@ def _on_partial_matches(table: DesignTable) -> list[str]:
 
 def _matching_designs(listing: Listing) -> list[Sequence[Entry]]:
     """The runs of each group's designs that match, newest first. A design keeps all its seeds and scenarios."""
-    wanted = {_design_key(row.first) for row in listing.rows}
+    wanted = {design_in_group(row.first) for row in listing.rows}
     entries_by_design: dict[Hashable, list[Entry]] = {}
     for entry in served_entries():
-        if not entry.problem and (key := _design_key(entry)) in wanted:
+        if not entry.problem and (key := design_in_group(entry)) in wanted:
             entries_by_design.setdefault(key, []).append(entry)
     return [Row("variant", entries).current for entries in reversed(entries_by_design.values())]
-
-
-def _design_key(entry: Entry) -> Hashable:
-    point = {path: value for path, value in entry.matrix.items() if path not in (SCENARIO, PLACE)}
-    return entry.group or entry.folder, entry.experiment, entry.fabric, entry.variant, matrix_label(point)
 
 
 def _newest(designs: Sequence[Sequence[Entry]]) -> list[Sequence[Entry]]:

@@ -4,27 +4,29 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from flask import g, request
+from flask import request
 
+from splitbrain.experiments.compare.designs.values import NO_ANSWERS
 from splitbrain.experiments.define.spec.amounts import natural_order
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import CONSISTENCY_METRICS, own_among
 from splitbrain.experiments.measure.metrics.client_waits import shortage_metrics
 from splitbrain.experiments.results.overview.margins import with_margin
-from splitbrain.experiments.results.overview.readings import OUTAGE, key_metrics
+from splitbrain.experiments.results.overview.readings import key_metrics
 from splitbrain.experiments.results.store.index import Entry
+from splitbrain.experiments.results.store.run_result import result_of
+from splitbrain.experiments.results.store.short_terms import FIELDS
 from splitbrain.experiments.text.sort_keys import sorted_indexes
-from splitbrain.experiments.tools.ui.results import RESULTS, result_of
+from splitbrain.experiments.tools.ui.results import RESULTS
 from splitbrain.experiments.tools.ui.rows import KINDS, Row, rows_named, rows_of
 from splitbrain.experiments.tools.ui.run_settings import differing, plans_of
 from splitbrain.experiments.tools.ui.served import served_entries
-from splitbrain.experiments.tools.ui.table.conditions import matching
-from splitbrain.experiments.tools.ui.table.filters import FIELDS
+from splitbrain.experiments.tools.ui.table.matching import matching
 from splitbrain.experiments.tools.ui.table.ranking import doubts_about
 
 PAGE_ROWS = 100
 FACETS = ("experiment", "result", "tag")
-USUAL_METRICS = ("availability", OUTAGE, "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
+USUAL_METRICS = ("availability", NO_ANSWERS, "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
 GROUP_METRICS = ("availability", "latency_p99_ms")  # few, to leave room for the outcome, which states any outage
 OWN_METRICS, SETTINGS = 3, 4  # the most columns of each kind, until the user chooses
 SORT_KEYS: dict[str, Callable[[Row], Any]] = {
@@ -64,19 +66,21 @@ def matching_rows() -> list[Row]:
     return rows_with(matching_folders())
 
 
-def passed_filter() -> set[str]:
-    """What the text in the filter selects. Raises BadRequest."""
-    if "passed" not in g:  # a condition may read every run's summary
-        g.passed = matching(served_entries(), request.args.get("q", ""))
-    passed: set[str] = g.passed
-    return passed
+def matching_folders(*, by_design: bool | None = None) -> set[str]:
+    """The folders of the runs that pass the filters. Raises BadRequest or NotFound.
+
+    Args:
+        by_design: a term on metrics or checks keeps or drops whole designs, as in `compare`. By default it does if
+            the rows are designs.
+    """
+    passed = matching(request.args.get("q", ""), by_design=_kind() == "variant" if by_design is None else by_design)
+    return passed & folders_by_menus(FACETS)
 
 
-def matching_folders() -> set[str]:
-    """The folders of the runs that pass the filters. Raises BadRequest or NotFound."""
-    passed = passed_filter()
-    entries = [entry for entry in served_entries() if entry.folder in passed]
-    for facet in FACETS:
+def folders_by_menus(facets: Sequence[str]) -> set[str]:
+    """The runs that some of the menus select, of those that the address names. Raises NotFound."""
+    entries = served_entries()
+    for facet in facets:
         if wanted := request.args.get(facet):
             entries = [entry for entry in entries if wanted in FIELDS[facet](entry)]
     folders = {entry.folder for entry in entries}

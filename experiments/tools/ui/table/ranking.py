@@ -6,7 +6,8 @@ from typing import NamedTuple
 from splitbrain.experiments.compare.metrics.unanswered import FAR_FEWER_SHARE, answers_too_few
 from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.tools.ui.results import reason_of, result_of
+from splitbrain.experiments.results.store.run_result import result_of
+from splitbrain.experiments.tools.ui.results import reason_of
 from splitbrain.experiments.tools.ui.rows import Row, variant_key
 
 ANSWERED = "availability"
