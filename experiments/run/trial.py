@@ -45,6 +45,7 @@ from splitbrain.experiments.results.judge.judge import judged_line
 from splitbrain.experiments.results.judge.log_search import LogSearch
 from splitbrain.experiments.results.judge.untested import Gaps, gaps_of, gaps_without_checks
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
+from splitbrain.experiments.results.overview.measured import value_words
 from splitbrain.experiments.results.store.summary import Anomaly, Expected
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.following import Unfollowed, unfollowed
@@ -339,7 +340,7 @@ def _violations(plan: Plan, verdicts: Mapping[str, Verdict], lines: Mapping[str,
 
 def why_unmet(line: Expected) -> str:
     """Why an expectation has failed."""
-    return line.reason or f"it was {line.value}"
+    return line.reason or f"it was {value_words(line)}"
 
 
 def lines_met(search: LogSearch, recording: Recording, verdicts: Mapping[str, Verdict]) -> tuple[str, ...]:
