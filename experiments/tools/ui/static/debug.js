@@ -39,6 +39,7 @@ class DebugPage {
       this.root.setAttribute("aria-busy", queued !== this.queue);
     }));
     this.root.setAttribute("aria-busy", true);
+    return queued;
   }
 
   /** Show the run, or a play after some further actions. */
@@ -94,7 +95,7 @@ class DebugPage {
   }
 
   act(actions) {
-    this.run(async () => {
+    return this.run(async () => {
       const { play } = this;
       await this.open({ play, actions });
       const count = play.moves.length;

@@ -3,7 +3,7 @@
 const TIMER_RULE = "Firing moves the clock. Earlier timers then fire before their node takes a newer message.";
 
 class MovesPanel {
-  /** `act` takes any number of moves. */
+  /** `act` takes any number of moves, and returns a promise that they were made or refused. */
   constructor(act) {
     this.act = act;
     this.entered = new Map(); // the values of the forms, which last from move to move
@@ -19,8 +19,8 @@ class MovesPanel {
       html(
         "div",
         { class: "move-line" },
-        this.button("Next", "Next: the oldest message, or else the earliest timer (n)", [["next"]]),
-        this.button("Deliver all", "Deliver all that is not held, and the answers to it (a)", [["settle"]]),
+        this.button("Next", "Next: the oldest message, or else the earliest timer (n)", [["next"]], { repeats: true }),
+        this.button("Deliver all", "Deliver all that is not held, and the answers to it (a)", [["settle"]], { repeats: true }),
         html("span", { class: "aside", text: `keys: n, a, u · now ${stepTime(this.play.now)}` }),
       ),
       panelPart(`Messages under way: ${pending}`, this.list(messages, this.message), hint && html("p", { text: hint })),
@@ -36,10 +36,20 @@ class MovesPanel {
     return lines.length ? html("ul", { class: "moves" }, ...lines) : null;
   }
 
-  /** After a move, the focus stays on the button with the same `key`. */
-  button(text, label, moves, { key = label, disabled = false } = {}) {
+  /**
+   * After a move, the focus stays on the button with the same `key`. Unless the move `repeats`, a double click is one
+   * click: the second would mean a message that is gone, or the one that has taken its row.
+   */
+  button(text, label, moves, { key = label, disabled = false, repeats = false } = {}) {
     const attributes = { "aria-label": label, title: label, "data-key": key, disabled };
-    return actionButton(text, () => this.act(...moves), attributes);
+    let isMoving = false;
+    const move = async ({ detail: clicks }) => {
+      if (!repeats && (isMoving || clicks > 1)) return;
+      isMoving = true;
+      await this.act(...moves);
+      isMoving = false;
+    };
+    return actionButton(text, move, attributes);
   }
 
   subject(name, tags) {
