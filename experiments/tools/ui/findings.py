@@ -19,11 +19,12 @@ from splitbrain.experiments.tools.ui.served import served_file, store
 from splitbrain.experiments.tools.ui.table.cells import started
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.verdicts import command_list
+from splitbrain.experiments.views.terminal.group_view import store_option_of
 
 routes = Blueprint("findings", __name__)
 
 FOLDERS = {
-    "found": ("Counterexamples", "None yet. Try `splitbrain hunt hunt-raft --mutant local-read --until-found`."),
+    "found": ("Counterexamples", "None yet. Try `splitbrain hunt hunt-raft --mutant local-read --until-found{store}`."),
     "played": ("Saved plays", "None yet. Step through a run, play it on by hand, and save it."),
 }
 SUFFIXES = (".yaml", ".json")  # a play of a run without a file is saved as a plan
@@ -63,7 +64,8 @@ def _list(folder: str) -> Child:
     files = sorted(_files(folder), reverse=True)
     cards = [_card(path, written_ns) for written_ns, path in (files if "all" in request.args else files[:SHOWN])]
     more = h("p", h("a", f"Show all {len(files):,}", href=changed_address(all="yes")), cls="note")
-    listed = h("ul", cards, cls="cards") if cards else h("p", with_code(if_empty), cls="empty")
+    hint = if_empty.format(store=store_option_of(store()))
+    listed = h("ul", cards, cls="cards") if cards else h("p", with_code(hint), cls="empty")
     return h("h2", title), listed, more if len(cards) < len(files) else None
 
 
