@@ -68,7 +68,8 @@ def menu(label: str, key: str, options: Mapping[str, str], chosen: str) -> Marku
     """A menu of value -> text, whose choice the script puts into the address under `key`."""
     listed = options if chosen in options else {**options, chosen: chosen}
     items = [h("option", text, value=value, selected=value == chosen) for value, text in listed.items()]
-    return h("label", label, h("select", items, id=f"menu-{key}", data_key=key, aria_label=label), cls="menu")
+    select = h("select", items, id=f"menu-{key}", data_key=key, aria_label=label, autocomplete="off")
+    return h("label", label, select, cls="menu")
 
 
 def live(name: str, *children: Child, cls: str | None = None) -> Markup:

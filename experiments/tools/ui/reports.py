@@ -94,4 +94,4 @@ def in_shell(page: Page, actions: Child, notes: Sequence[str]) -> Response:
         map(caveat, notes),
         [h("section", section.body, id=section.anchor) for section in page.sections],
     )
-    return shell(page.title, body, tab="Runs", data=page.data, files=[*page.files, "live.js", "charts.js"])
+    return shell(page.title, body, tab="Runs", data=page.data, files=[*page.files, "live.js"])

@@ -145,6 +145,20 @@ def titles_of_groups(groups: Sequence[Row]) -> dict[str, str]:
 
 def rows_named(names: Sequence[str]) -> list[Row]:
     """The rows with these names or tags, each once. Raises NotFound."""
+    known = _rows_by_name(names)
+    if missing := [name for name in names if name not in known]:
+        raise NotFound(f"The store has no run or group {missing[0]!r}. It may have been removed.")
+    return list({known[name].name: known[name] for name in names}.values())
+
+
+def unknown_among(names: Sequence[str]) -> list[str]:
+    """The names that no row or tag has."""
+    known = _rows_by_name(names) if names else {}
+    return [name for name in names if name not in known]
+
+
+def _rows_by_name(names: Sequence[str]) -> dict[str, Row]:
+    """Rows by name, among them all that have one of these names."""
     entries = served_entries()
     known = {row.name: row for kind in ("group", "run") for row in rows_of(entries, kind)}
     if any(name.startswith(SEEDS_OF) for name in names):
@@ -155,6 +169,4 @@ def rows_named(names: Sequence[str]) -> list[Row]:
                 known[name] = Row("variant", [entry for part in parts for entry in known[part].entries])
     if any(name not in known for name in names):
         known = {row.tag: row for row in rows_by_tag(entries)} | known
-    if missing := [name for name in names if name not in known]:
-        raise NotFound(f"The store has no run or group {missing[0]!r}. It may have been removed.")
-    return list({known[name].name: known[name] for name in names}.values())
+    return known

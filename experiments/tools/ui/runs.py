@@ -8,7 +8,7 @@ from splitbrain.experiments.results.store.naming import check_new_tags
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.ui.layout import live, notice, shell
-from splitbrain.experiments.tools.ui.rows import rows_named
+from splitbrain.experiments.tools.ui.rows import rows_named, unknown_among
 from splitbrain.experiments.tools.ui.served import folder_of, one_at_a_time, served_entries, store
 from splitbrain.experiments.tools.ui.table import controls
 from splitbrain.experiments.tools.ui.table.best import best_panel
@@ -17,6 +17,7 @@ from splitbrain.experiments.tools.ui.table.designs import designs_table, with_sh
 from splitbrain.experiments.tools.ui.table.listing import Listing, listing_of, matching_rows
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.verdicts import command_list
+from splitbrain.experiments.views.terminal.group_view import store_option_of
 
 routes = Blueprint("runs", __name__)
 
@@ -51,6 +52,7 @@ def table() -> Response:
         controls.filter_bar(listing, problem),
         controls.chosen_bar(),
         live("results", results),
+        live("removed", [h("data", value=name) for name in unknown_among(request.args.getlist("pick"))]),
         h("p", KEYS, cls="note keys"),
     )
     return shell("Runs", body, tab="Runs", files=["table.css", "live.js", "table.js"], wide=True)
@@ -78,7 +80,7 @@ def change_tags() -> dict[str, int]:
 
 def _no_runs() -> Markup:
     commands = {
-        "Make two runs; they will appear here": "splitbrain run raft-vs-dynamo",
+        "Make two runs; they will appear here": f"splitbrain run raft-vs-dynamo{store_option_of(store())}",
         "Or serve another store": "splitbrain ui --store FOLDER",
     }
     text = f"`{store()}` {'has none' if store().exists() else 'does not exist'}."

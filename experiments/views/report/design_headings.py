@@ -30,6 +30,7 @@ def sort_button(text: str, key: SortKey, orders: Orders) -> Markup:
         type="button",
         cls="sorts",
         title=f"--sort {key.name}",
+        data_sort=key.name,
         data_orders=json.dumps(data, separators=(",", ":")),
         data_best=DIRECTIONS[orders.criterion(key).is_higher_better],
         data_direction=direction_of(key.name, orders),

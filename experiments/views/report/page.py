@@ -13,6 +13,8 @@ from splitbrain.experiments.views.report.markup import Child, Markup, data_block
 FILES = Path(__file__).with_name("page")
 SCRIPTS = (
     "dom.js",
+    "address.js",
+    "chart_address.js",
     "view.js",
     "panel.js",
     "timeline.js",

@@ -5,38 +5,34 @@ const REST_PER_POLL = 20; // a large store is polled less often, since experimen
 const OPEN_MENU = CSS.supports("selector(:open)") ? "select:open" : "select";
 const liveParts = (root) => [...root.querySelectorAll("[data-live]")];
 const lastMarkup = new Map(liveParts(document).map((part) => [part.id, part.innerHTML]));
+const isReport = document.querySelector(".parts") !== null;
 const toast = document.body.appendChild(html("div", { class: "toast", role: "status" }));
-let latestRefresh = 0, shownQuery = location.search;
+let latestRefresh = 0, shownQuery = servedQuery();
 
-/** An address with some values replaced, and without the token. A list repeats its key. */
-function addressWith(changes, base = location.href) {
-  const url = new URL(base);
-  for (const [key, values] of Object.entries({ ...changes, token: "" })) {
-    url.searchParams.delete(key);
-    for (const value of values ? [values].flat() : []) url.searchParams.append(key, value);
-  }
-  return url;
-}
-
-const inAddress = (key) => new URLSearchParams(location.search).getAll(key);
-
-/** Change the address without adding to the history, for what the page shows already. */
-function noteInAddress(changes) {
-  history.replaceState(history.state, "", addressWith(changes));
-  shownQuery = location.search;
+/** The part of the address that the live parts depend on. On a report, its script draws all other choices. */
+function servedQuery() {
+  if (!isReport) return currentAddress().search;
+  return [...document.querySelectorAll("select[data-key]")].map((menu) => inAddress(menu.dataset.key)).join("&");
 }
 
 function navigate(url, state = null) {
-  history.pushState(state, "", url);
+  history.replaceState({ scrollY }, ""); // after Back, the browser would scroll before the rows are there
+  pushAddress(url, state);
+  return showAddress();
+}
+
+/** Refresh the page for an address that has changed. */
+function showAddress() {
   document.body.ariaBusy = "true";
   return refresh();
 }
 
 async function refresh() {
   const turn = ++latestRefresh;
-  shownQuery = location.search;
-  const text = await fetch(location.href).then((response) => response.text()).catch(() => null);
+  shownQuery = servedQuery();
+  const text = await fetch(currentAddress()).then((response) => response.text()).catch(() => null);
   if (turn !== latestRefresh) return;
+  const isNewAddress = document.body.ariaBusy !== null;
   document.body.ariaBusy = null;
   const fresh = new DOMParser().parseFromString(text ?? "", "text/html"), parts = liveParts(fresh);
   const wasStale = document.body.classList.contains("stale");
@@ -45,10 +41,19 @@ async function refresh() {
   else if (wasStale) toast.textContent = "";
   if (parts.some((part) => !lastMarkup.has(part.id))) return location.reload();
   parts.filter((part) => part.innerHTML !== lastMarkup.get(part.id)).forEach(swapPart);
-  for (const menu of document.querySelectorAll("select[data-key]:not(:focus)")) {
-    menu.value = menu.querySelector("[selected]").value;
-  }
+  resetControls(isNewAddress ? null : document.activeElement);
+  if (isNewAddress) revealSortedColumn();
   document.dispatchEvent(new Event("refreshed"));
+}
+
+/** Give the menus and boxes the values that the server drew the page for, except one that is in use. */
+function resetControls(inUse = null) {
+  for (const menu of document.querySelectorAll("select[data-key]")) {
+    if (menu !== inUse) menu.value = menu.querySelector("[selected]").value;
+  }
+  for (const box of document.querySelectorAll("[data-live] [type=checkbox][name]")) {
+    if (box !== inUse) box.checked = box.defaultChecked;
+  }
 }
 
 /** Replace the content of a part, and keep the focus and the table's scrolling. */
@@ -77,11 +82,15 @@ document.addEventListener("change", ({ target }) => {
   const url = addressWith({ [target.dataset.key]: target.value, page: "" });
   if (target.closest("[data-live]")) return navigate(url);
   url.hash = target.id; // so that the menu has the focus again
+  writeAddress();
   location.assign(url);
 });
-window.addEventListener("popstate", () => {
-  if (location.search !== shownQuery && lastMarkup.size) refresh();
+window.addEventListener("popstate", async ({ state }) => {
+  if (servedQuery() === shownQuery || !lastMarkup.size) return;
+  await showAddress();
+  if (state?.scrollY) window.scrollTo({ top: state.scrollY, behavior: "instant" });
 });
+window.addEventListener("pageshow", () => resetControls()); // a page that the browser has kept shows the abandoned choice
 const [loading] = performance.getEntriesByType("navigation");
 // A report is too costly to poll.
-if (!document.querySelector(".parts")) pollLater(loading.responseStart - loading.requestStart);
+if (!isReport) pollLater(loading.responseStart - loading.requestStart);

@@ -23,12 +23,20 @@ function choose(names, isChosen) {
   showChosen();
 }
 
+/** A row that has left the store has no box to untick. */
+function forgetRemoved() {
+  const removed = [...document.querySelectorAll("#removed data")].map((name) => name.value);
+  if (removed.length) choose(removed, false);
+  else showChosen();
+}
+
 /** What is typed in one go is one entry of the history. */
 function applyFilter() {
   const changes = { q: filterField.value.trim(), page: "" };
   if (history.state !== "typing") return navigate(addressWith(changes), "typing");
   noteInAddress(changes);
-  return refresh();
+  writeAddress();
+  return showAddress();
 }
 
 function applyColumns(key) {
@@ -101,9 +109,11 @@ document.addEventListener("keydown", (event) => {
   event.preventDefault();
   action();
 });
-document.addEventListener("refreshed", showChosen);
-window.addEventListener("pageshow", showChosen);
-window.addEventListener("popstate", () => {
+document.addEventListener("refreshed", forgetRemoved);
+window.addEventListener("pageshow", forgetRemoved);
+followAddress(filterField, () => {
   clearTimeout(typingTimer);
   filterField.value = inAddress("q")[0] ?? "";
+  showChosen();
 });
+revealSortedColumn();

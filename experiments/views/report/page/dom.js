@@ -4,7 +4,9 @@ const SVG = "http://www.w3.org/2000/svg";
 
 /** An HTML element; `attributes.text` is its text. */
 function html(name, attributes = {}, ...children) {
-  return fill(document.createElement(name), attributes, children);
+  // After Back or a reload, a browser would restore a control's value, but not what the page showed for it.
+  const defaults = ["input", "select"].includes(name) ? { autocomplete: "off" } : {};
+  return fill(document.createElement(name), { ...defaults, ...attributes }, children);
 }
 
 /** An SVG element. */

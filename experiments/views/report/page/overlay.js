@@ -27,6 +27,7 @@ function overlayCharts(data) {
     if (names.length > 1) choices.append(choice(label, [["", "all"], ...names.map((name) => [name, name])], "", (name) => change({ [key]: name })));
   }
   chooseSet(data.sets[first]);
+  keepChartMenusInAddress(choices);
 }
 
 /** The options of the menu of runs, and the one that is chosen at first. */
@@ -82,7 +83,7 @@ function drawOverlay(chosen, width) {
     else if (name === "breaks") breakLanes(host, shared, variants.map(breaksOf));
     else variantLines(host, shared, variants, width);
   }
-  announceView(shared.view);
+  keepViewInAddress(document.getElementById("overlay"), shared.view);
 }
 
 function meaningOfLines(variants, seed) {

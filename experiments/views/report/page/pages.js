@@ -7,35 +7,59 @@ function drawPage() {
   if (run) return runPage(run);
   drawCurves(dataOf("curves")?.map((curve, index) => ({ ...curve, stroke: strokeOf(index) })));
   if (document.getElementById("overlay")) overlayCharts(dataOf("overlay"));
+  sortableDesigns();
+  tradeOffMenus();
 }
 
-/** Show the page that the address names, now and whenever it changes. Only one is in the document at a time. */
-function followAddress(theme) {
-  const templates = new Map([...document.querySelectorAll("template[data-page]")].map((template) => [template.dataset.page, template]));
-  const group = { root: document.getElementById("page"), title: document.title, scroll: null };
-  let shown;
-  const show = () => {
-    const anchor = location.hash.slice(1), template = templates.get(anchor.split("/")[0]);
-    if (template === shown) return;
-    if (!shown) group.scroll = window.scrollY;
-    shown = template;
+/** The pages of a file. Only one is in the document at a time. */
+class FilePages {
+  constructor(theme) {
+    this.theme = theme;
+    this.templates = [...document.querySelectorAll("template[data-page]")];
+    this.group = { root: document.getElementById("page"), title: document.title, scroll: 0 };
+    this.shown = undefined; // the template of a run, or none for the group
+    this.hasTurned = false; // whether the last change of the address brought another page
+  }
+
+  /** Show the page that the address names. */
+  show() {
+    const [name] = location.hash.slice(1).split("/");
+    const template = this.templates.find(({ dataset }) => dataset.page === name);
+    this.hasTurned = template !== this.shown;
+    if (!this.hasTurned) return;
+    if (!this.shown) this.group.scroll = window.scrollY;
+    this.shown = template;
     hideTip();
-    const root = template ? document.importNode(template.content, true).firstElementChild : group.root;
+    writeAddress();
+    keyPrefix = template ? `${name}.` : "";
+    const root = template ? document.importNode(template.content, true).firstElementChild : this.group.root;
     root.querySelector("#theme")?.remove();
-    root.querySelector(".bar > div").append(theme);
+    root.querySelector(".bar > div").append(this.theme);
     document.getElementById("page").replaceWith(root);
-    document.title = template ? template.dataset.title : group.title;
+    document.title = template ? template.dataset.title : this.group.title;
     if (template) drawPage();
-    window.scrollTo({ top: template ? 0 : group.scroll, behavior: "instant" });
-    if (template) document.getElementById(anchor)?.scrollIntoView({ behavior: "instant" });
-  };
-  window.addEventListener("hashchange", show);
-  show();
+  }
+
+  /** Scroll a page that a link has brought. After Back or a reload, the browser returns to the reader's place. */
+  arrive() {
+    if (!this.templates.length || history.state === "visited") return;
+    history.replaceState("visited", "");
+    if (!this.hasTurned) return;
+    window.scrollTo({ top: this.shown ? 0 : this.group.scroll, behavior: "instant" });
+    if (this.shown) document.getElementById(location.hash.slice(1))?.scrollIntoView({ behavior: "instant" });
+  }
 }
 
 document.body.append(tip);
-const theme = themeButton();
+const filePages = new FilePages(themeButton());
 drawPage();
-followAddress(theme);
+filePages.show();
+filePages.arrive();
+// The page must be there when the browser restores its scrolling, which is between these two events.
+window.addEventListener("popstate", () => {
+  filePages.show();
+  drawFollowers();
+});
+window.addEventListener("hashchange", () => filePages.arrive());
 saveButtons();
 document.documentElement.dataset.drawn = "yes";

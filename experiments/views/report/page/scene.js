@@ -3,6 +3,7 @@
 const PLAY_S = 20; // how long playing the whole axis takes
 const STEP_MS = 1500; // with reduced motion, playing rests on each event for this long
 const LABEL_PX = 32; // of the strips' width, titles included; faults that begin closer have one label
+const NO_MOMENT = { at: "", design: "", run: "" }; // takes a scene's moment out of the address
 const SIGNS = { leader: "★", down: "✕", paused: "‖" };
 const EFFECT_ORDER = ["cut", "lossy", "slow"]; // a link shows the first that applies
 
@@ -18,9 +19,25 @@ class Scene {
     this.span = [Math.min(...runs.map((run) => run.span[0])), Math.max(...runs.map((run) => run.span[1]))];
     this.seeds = [...new Set(runs.map((run) => run.seed))];
     this.addControls();
-    this.showSeed(this.seeds[0]);
+    followAddress(root, () => this.readAddress());
+  }
+
+  /** Show the moment that the address names, or else the middle of the first fault. */
+  readAddress() {
+    const seed = this.seeds.find((name) => name === inAddress("run")[0]) ?? this.seeds[0];
+    if (seed !== this.seed) this.showSeed(seed);
     const [from, to] = this.runs[0].faults[0]?.span ?? this.span;
-    this.moveTo((from + Math.min(to, this.span[1])) / 2);
+    const [at = (from + Math.min(to, this.span[1])) / 2] = numbersInAddress("at");
+    const variant = this.variants.findIndex(({ name }) => name === inAddress("design")[0]);
+    this.jumpTo(Math.min(this.span[1], Math.max(this.span[0], at)), Math.max(0, variant));
+  }
+
+  noteMoment() {
+    noteInAddress({
+      at: [Number(this.at.toFixed(6))],
+      design: this.chosen ? this.variants[this.chosen].name : "",
+      run: this.seed === this.seeds[0] ? "" : this.seed,
+    });
   }
 
   part(name) {
@@ -40,14 +57,17 @@ class Scene {
 
   addControls() {
     this.button = html("button", { type: "button", text: "▶ Play" });
-    this.button.addEventListener("click", () => (this.timer === null ? this.play() : this.stop()));
+    this.button.addEventListener("click", () =>
+      this.timer === null ? this.play() : this.jumpTo(this.at, this.chosen),
+    );
     const options = this.seeds.map((seed) => html("option", { text: seed }));
-    const seeds = html("select", { "aria-label": "The seed that is shown" }, ...options);
-    seeds.addEventListener("change", () => {
-      this.showSeed(seeds.value);
+    this.seedMenu = html("select", { "aria-label": "The seed that is shown" }, ...options);
+    this.seedMenu.addEventListener("change", () => {
+      this.showSeed(this.seedMenu.value);
       this.moveTo(this.at);
+      this.noteMoment();
     });
-    this.part("tools").append(options.length > 1 ? seeds : html("span", { text: this.seeds[0] }), this.button);
+    this.part("tools").append(options.length > 1 ? this.seedMenu : html("span", { text: this.seeds[0] }), this.button);
     this.part("pictures").addEventListener("pointerover", () => this.moveTo(this.at)); // shows a box's round trips
     const [min, max] = this.span;
     this.slider = html("input", { type: "range", min, max, step: (max - min) / 250, "aria-label": "Time" });
@@ -56,6 +76,8 @@ class Scene {
 
   /** Draw each variant's run of a seed, or its first run if it lacks that seed. */
   showSeed(seed) {
+    this.seed = seed;
+    this.seedMenu.value = seed;
     this.runs = this.variants.map(({ runs }) => runs.find((run) => run.seed === seed) ?? runs[0]);
     this.names = this.variants.map(({ name }, index) =>
       [name, this.runs[index].seed === seed ? "" : this.runs[index].seed].filter(Boolean).join(", "),
@@ -161,6 +183,7 @@ class Scene {
     this.stop();
     this.chosen = variant;
     this.moveTo(at);
+    this.noteMoment();
   }
 
   moveTo(at) {
@@ -194,7 +217,8 @@ class Scene {
     const stepped = () => this.runs[this.chosen].lines.find(([at]) => at > this.at)?.[0] ?? to;
     const advance = () => {
       this.moveTo(Math.min(to, reducedMotion ? stepped() : smooth()));
-      if (this.at >= to || !this.root.isConnected) this.stop();
+      if (!this.root.isConnected) this.stop();
+      else if (this.at >= to) this.jumpTo(to, this.chosen);
     };
     this.timer = setInterval(advance, reducedMotion ? STEP_MS : 40);
     this.button.textContent = "‖ Pause";

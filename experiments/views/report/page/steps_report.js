@@ -20,10 +20,16 @@ function embeddedSource({ outline, steps, states, pool }) {
 {
   const root = document.getElementById("debugger"), source = embeddedSource(dataOf("steps")), { outline } = source;
   const remedy = "splitbrain ui shows all.";
-  const view = new StepDebugger(root, { onMissing: (step) => view.warn(`This page lacks step ${step}; ${remedy}`) });
+  const view = new StepDebugger(root, {
+    onMove: () => noteInAddress({ step: view.step, show: view.filter === "all" ? "" : view.filter }),
+    onMissing: (step) => view.warn(`This page lacks step ${step}; ${remedy}`),
+  });
   if (outline.all.length < outline.total) {
     outline.notes.push(`This page holds ${outline.all.length} of ${outline.total} steps; ${remedy}`);
   }
   root.addEventListener("keydown", (event) => view.onKey(event));
-  view.show(source, outline.step);
+  followAddress(root, () => {
+    const [step] = numbersInAddress("step"), [filter = "all"] = inAddress("show");
+    view.show(source, outline.all.includes(step) ? step : outline.step, filter);
+  });
 }

@@ -1,16 +1,31 @@
 // The menus of the trade-off chart. The page has a drawing for each pair of metrics, and one of them is shown.
 
-/** Choosing the metric of the other axis swaps the two. */
-function showChosenPair(menu) {
-  const figure = menu.closest(".tradeoff");
+function tradeOffMenus() {
+  const caption = document.querySelector(".tradeoff > figcaption");
+  if (!caption) return;
+  const figure = caption.parentElement;
+  const [xMenu, yMenu] = caption.querySelectorAll("select");
+  const titles = [...xMenu.options].map((option) => option.text);
+  const shownPair = () => figure.querySelector(".shown-pair").dataset.pair.split(" ").map(Number);
+  const firstPair = shownPair();
+  caption.hidden = false;
+  caption.addEventListener("change", () => {
+    const isSame = xMenu.value === yMenu.value; // choosing the metric of the other axis swaps the two
+    const pair = isSame ? shownPair().reverse() : [xMenu.selectedIndex, yMenu.selectedIndex];
+    pushAddress(addressWith({ axes: pair.map((index) => titles[index]) }));
+    drawFollower(figure);
+  });
+  followAddress(figure, () => {
+    const [x = -1, y = -1] = inAddress("axes").map((title) => titles.indexOf(title));
+    const pair = x >= 0 && y >= 0 && x !== y ? [x, y] : firstPair;
+    [xMenu.selectedIndex, yMenu.selectedIndex] = pair;
+    showPair(figure, pair);
+  });
+}
+
+function showPair(figure, [x, y]) {
   const shown = figure.querySelector(".shown-pair");
-  const [xMenu, yMenu] = figure.querySelectorAll("select");
-  if (xMenu.value === yMenu.value) {
-    const [oldX, oldY] = shown.dataset.pair.split(" ");
-    xMenu.value = oldY;
-    yMenu.value = oldX;
-  }
-  const template = figure.querySelector(`template[data-pair="${xMenu.value} ${yMenu.value}"]`);
+  const template = figure.querySelector(`template[data-pair="${x} ${y}"]`);
   if (!template) return;
   // The template takes the drawing that was shown, so that the reader can return to it.
   const chosen = [...template.content.childNodes];
@@ -18,8 +33,3 @@ function showChosenPair(menu) {
   shown.replaceChildren(...chosen);
   [shown.dataset.pair, template.dataset.pair] = [template.dataset.pair, shown.dataset.pair];
 }
-
-for (const menus of document.querySelectorAll(".tradeoff > figcaption")) menus.hidden = false;
-document.addEventListener("change", ({ target }) => {
-  if (target.matches(".tradeoff select")) showChosenPair(target);
-});

@@ -46,11 +46,6 @@ class View {
   }
 }
 
-/** Offer the main view of a page to further scripts, once its charts are drawn. */
-function announceView(view) {
-  document.dispatchEvent(new CustomEvent("view", { detail: view }));
-}
-
 const VIEW_KEYS = {
   ArrowLeft: (view) => view.pan(-0.2),
   ArrowRight: (view) => view.pan(0.2),
