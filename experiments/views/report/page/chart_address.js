@@ -9,18 +9,31 @@ function windowInAddress(key) {
   return from < to ? [from, to] : null;
 }
 
-/** The window that the charts in an element share. If they can be read out, also the moment that was read. */
+/** The window that the charts in an element share. */
 function keepViewInAddress(element, view) {
   view.watch((change) => {
     if (change !== "domain") return;
     const isWhole = view.domain.every((end, index) => end === view.full[index]);
     noteInAddress({ ns: isWhole ? [] : view.domain.map(Math.round) });
   });
-  followAddress(element, () => {
-    view.set(...(windowInAddress("ns") ?? view.full));
+  followAddress(element, () => view.set(...(windowInAddress("ns") ?? view.full)));
+  if (view.read) keepReadingInAddress(view);
+}
+
+/** The moment whose values are read out beside the charts. */
+function keepReadingInAddress(view) {
+  const reading = document.querySelector("[data-part=reading]");
+  const { read } = view;
+  view.read = (ns) => {
+    read(ns);
+    noteInAddress({ cursor: [Math.round(ns)] });
+  };
+  followAddress(reading, () => {
     const [ns] = numbersInAddress("cursor");
-    view.point(view.full[0] <= ns && ns <= view.full[1] ? ns : null);
-    view.read?.(view.cursor);
+    const isInRun = view.full[0] <= ns && ns <= view.full[1];
+    view.point(isInRun ? ns : null);
+    if (isInRun) read(ns);
+    else reading.replaceChildren();
   });
 }
 

@@ -16,7 +16,7 @@ class FilePages {
   constructor(theme) {
     this.theme = theme;
     this.templates = [...document.querySelectorAll("template[data-page]")];
-    this.group = { root: document.getElementById("page"), title: document.title, scroll: 0 };
+    this.group = { root: document.getElementById("page"), title: document.title, scroll: 0, focused: null };
     this.shown = undefined; // the template of a run, or none for the group
     this.hasTurned = false; // whether the last change of the address brought another page
   }
@@ -27,7 +27,7 @@ class FilePages {
     const template = this.templates.find(({ dataset }) => dataset.page === name);
     this.hasTurned = template !== this.shown;
     if (!this.hasTurned) return;
-    if (!this.shown) this.group.scroll = window.scrollY;
+    if (!this.shown) Object.assign(this.group, { scroll: window.scrollY, focused: document.activeElement });
     this.shown = template;
     hideTip();
     writeAddress();
@@ -40,8 +40,10 @@ class FilePages {
     if (template) drawPage();
   }
 
-  /** Scroll a page that a link has brought. After Back or a reload, the browser returns to the reader's place. */
+  /** Focus a new page, and scroll it if a link has brought it. After Back or a reload, the browser scrolls. */
   arrive() {
+    const focused = this.shown ? document.querySelector(".back") : this.group.focused;
+    if (this.hasTurned) focused.focus({ preventScroll: true });
     if (!this.templates.length || history.state === "visited") return;
     history.replaceState("visited", "");
     if (!this.hasTurned) return;

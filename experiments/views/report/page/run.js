@@ -57,15 +57,12 @@ function showMarked(scroll) {
   scroll.scrollLeft += Math.max(0, marked.getBoundingClientRect().right + 24 - scroll.getBoundingClientRect().right);
 }
 
-/** The values under the cursor as text, for keyboard users and after a jump to a time. Empty without a cursor. */
+/** The values under the cursor as text, for keyboard users and after a jump to a time. */
 function readOut(run, panel, ns) {
-  const reading = document.querySelector("[data-part=reading]");
-  if (ns === null) return reading.replaceChildren();
-  noteInAddress({ cursor: [Math.round(ns)] });
   const values = panel.options.tip(ns, panel).map(([name, value]) => `${name} ${value}`);
   const faults = run.faults.filter((fault) => fault.from <= ns && ns <= fault.to).map((fault) => `${fault.fault} ${fault.detail}`);
   const [from, to] = run.view.domain;
-  reading.textContent = [`At ${formatTime(ns, (to - from) / 400)} s`, ...values, ...rolesAt(run, ns), ...faults].join("; ");
+  document.querySelector("[data-part=reading]").textContent = [`At ${formatTime(ns, (to - from) / 400)} s`, ...values, ...rolesAt(run, ns), ...faults].join("; ");
 }
 
 /** The diagram, and the buttons elsewhere on the page that lead to a window of it. Returns null without messages. */

@@ -24,6 +24,7 @@ class Scene {
 
   /** Show the moment that the address names, or else the middle of the first fault. */
   readAddress() {
+    if (this.timer !== null) return; // the address gets the moment when playing ends
     const seed = this.seeds.find((name) => name === inAddress("run")[0]) ?? this.seeds[0];
     if (seed !== this.seed) this.showSeed(seed);
     const [from, to] = this.runs[0].faults[0]?.span ?? this.span;
