@@ -81,7 +81,7 @@ function drawFollowers() {
 }
 
 // These reach the window after the control has made its note, and before a link leaves the page.
-for (const type of ["click", "change"]) window.addEventListener(type, writeAddress);
+for (const type of ["click", "change", "keyup"]) window.addEventListener(type, writeAddress);
 window.addEventListener("popstate", () => {
   if (HAS_ADDRESS) unwrittenAddress = null; // it was meant for the entry that was left
 });
