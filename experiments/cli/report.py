@@ -23,6 +23,7 @@ from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.pipeline import bundle
 from splitbrain.experiments.pipeline.run_pages import page_of_run
+from splitbrain.experiments.pipeline.selection import selection_text
 from splitbrain.experiments.pipeline.side_pages import sides_of_group
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoredRun
@@ -109,7 +110,8 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
             page = _run_page(runs[0], steps=steps)
         else:
             commands = with_sort(subject.commands, sort)
-            options = PageOptions(commands, subject.lost, metrics, sort, subject.is_baseline_chosen)
+            selection = selection_text(store, names, filters)
+            options = PageOptions(commands, subject.lost, metrics, sort, subject.is_baseline_chosen, selection)
             page = bundle.with_runs(subject.sides, options)
     ids = [run.origin.run for run in runs]
     return _written(page, path, is_named=out is not None, show=show, ids=ids, lost=subject.lost)

@@ -19,6 +19,7 @@ Pages:
   run_pages.py       of one run (requests.py: its requests, which exporters need too)
   side_pages.py      of several runs
   scenario_pages.py  of designs under scenarios
+  selection.py       which filters chose the runs of a page
   bundle.py          puts the runs' own pages into the file of several
   plots.py           the trade-off chart of a page, for a notebook
 """

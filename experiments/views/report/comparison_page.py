@@ -60,6 +60,7 @@ class PageOptions(NamedTuple):
     metrics: Sequence[str] = ()  # those that are compared, in place of the usual ones
     sort: Sequence[str] = ()  # the values of `--sort`, for the table of designs
     is_baseline_chosen: bool = False  # the user named the baseline, so that a table of designs has outcomes
+    selection: str = ""  # which filters chose the runs, and how many designs they left out
 
 
 class ComparedSides(NamedTuple):
@@ -120,12 +121,12 @@ def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, opt
     )
     checks_fact = None if has_checks else "no checks"
     if decision:
-        head = decision_head(
-            decision, first_screen.heading(title, [results.facts, checks_fact], runs), compared, outcome
-        )
+        heading = first_screen.heading(title, [results.facts, checks_fact], runs, selection=options.selection)
+        head = decision_head(decision, heading, compared, outcome)
         sections[:0] = sections_after_decision(decision, answer)
     else:
-        heading = first_screen.heading(title, [against, results.facts, checks_fact, state], runs)
+        facts = [against, first_screen.only_design(runs), results.facts, checks_fact, state]
+        heading = first_screen.heading(title, facts, runs, selection=options.selection)
         head = h("header", heading, answer, cls="head answer")
     data = {"curves": tables.curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
     return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)

@@ -3,6 +3,8 @@
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from splitbrain.experiments.compare.sides.pairing import Runs
+from splitbrain.experiments.define.plan.scenarios import design_of
+from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.results.anomalies.anomaly import anomaly_lines
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.overview.cell import Row, VariantCell
@@ -14,7 +16,7 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.overview.metric_lines import metric_rows
 from splitbrain.experiments.views.report.elements import folded
 from splitbrain.experiments.views.report.group_outcome import group_outcome
-from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.page import collapsed
 from splitbrain.experiments.views.report.tally import failure_examples, is_ok, tallies
 from splitbrain.experiments.views.report.words import SIGNS, signed, table
@@ -34,11 +36,19 @@ def _judged(columns: Sequence[Runs]) -> dict[str, list[Run]]:
     return {name: runs_with_summaries(runs) for name, runs in columns}
 
 
-def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun]) -> Child:
-    """The title with some facts in its line, and below it the experiments' descriptions and claims."""
+def heading(title: str, facts: Sequence[Child], runs: Sequence[StoredRun], *, selection: str = "") -> Child:
+    """The title with some facts in its line, and below it the filter and the experiments' descriptions and claims."""
     descriptions = dict.fromkeys(run.plan.description for run in runs if run.plan.description)
     line = h("div", h("h1", title), [h("span", fact) for fact in facts if fact], cls="title")
-    return line, [h("p", text, cls="about") for text in descriptions], group_outcome(runs, ()).statements()
+    chosen = h("p", selection, cls="note caveat", id="selection") if selection else None
+    about = [h("p", with_code(text), cls="about") for text in descriptions]
+    return line, chosen, about, group_outcome(runs, ()).statements()
+
+
+def only_design(runs: Sequence[StoredRun]) -> Markup | None:
+    """The name of the design if all runs are of one. Several designs are named by their tables."""
+    name, *others = {design_of(without_seed_axis(run.plan)) for run in runs}
+    return None if others or name == runs[0].plan.experiment else h("b", name, id="design")
 
 
 def judged_runs(columns: Sequence[Runs]) -> dict[str, list[Run]]:

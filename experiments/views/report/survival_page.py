@@ -98,10 +98,12 @@ def survival_page(
         ),
     ]
     if decision := compared.decision:
-        head = decision_head(decision, first_screen.heading(title, [results.facts], runs), compared, outcome)
+        heading = first_screen.heading(title, [results.facts], runs, selection=options.selection)
+        head = decision_head(decision, heading, compared, outcome)
         sections[:0] = sections_after_decision(decision, answer)
     else:
-        heading = first_screen.heading(title, [fabrics, words.size_text(found[-1], designs=design_count), state], runs)
+        facts = [first_screen.only_design(runs), fabrics, words.size_text(found[-1], designs=design_count), state]
+        heading = first_screen.heading(title, facts, runs, selection=options.selection)
         setup = None if comparison and not shown.is_group else map(note, words.facts(found[0])[:1])
         head = h("header", heading, setup, answer, cls="head answer")
     return Page(f"{title}, {counted(len(runs), 'run')}", head, sections, {"cells": scenes}, files=FILES)
