@@ -40,6 +40,7 @@ from splitbrain.experiments.views.terminal.output import Answer, answering, stor
 
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
 SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
+STANDARD_OUTPUT = Path("/dev/stdout")
 
 
 class _Subject(NamedTuple):
@@ -55,7 +56,9 @@ class _Subject(NamedTuple):
 
 @click.command
 @click.argument("names", metavar="[RUN|GROUP|FILE] [OTHER...]", nargs=-1)
-@click.option("-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there.")
+@click.option(
+    "-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there; - is standard output."
+)
 @click.option("--open", "show", is_flag=True, help="Open it in the browser.")
 @click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
 @baseline_option
@@ -81,6 +84,8 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last-group~1 @last-group
     splitbrain report --since 7d --sort -availability
     """
+    if out == Path("-"):
+        out = STANDARD_OUTPUT
     guard_output(out, "html", inputs=names)
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
     sort = chosen.get("sort", ())
@@ -157,6 +162,8 @@ def _written(
         webbrowser.open(path.as_uri())
 
     def view(console: Console) -> None:
+        if path == STANDARD_OUTPUT:  # these lines would become part of the page, which names the lost runs itself
+            return
         console.print(f"report: {near(path)}", soft_wrap=True)
         for line in lost:
             console.print(f"lost: {line}", soft_wrap=True)
