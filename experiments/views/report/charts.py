@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.experiments.views.report.elements import folded, note, scrollable, titled
+from splitbrain.experiments.views.report.elements import folded, hint, note, scrollable, titled
 from splitbrain.experiments.views.report.harm_areas import LAYERS
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.series import NO_ANSWER
@@ -70,9 +70,14 @@ def over_time(drawn: dict[str, Any]) -> Markup:
         "Over time",
         h("p", about, cls="lead"),
         h("div", cls="tools", data_tools="time"),
-        h("p", cls="said", data_part="reading", role="status"),
-        h("div", charts, cls="panels", tabindex="0", role="group", aria_label=PANELS, id="panels"),
+        panels(charts, name="panels"),
     )
+
+
+def panels(*charts: Child, name: str) -> Child:
+    """The frame of charts that keys move together, below the line that reads out their values. `name` is its id."""
+    reading = h("p", cls="said", data_part="reading", role="status")
+    return reading, h("div", charts, cls="panels", tabindex="0", role="group", aria_label=PANELS, id=name)
 
 
 def harm_keys(layers: Collection[str]) -> tuple[Key, ...]:
@@ -124,7 +129,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
         command: the command that repeats the run and records messages, if there is one.
     """
     about = "A line per node, an arrow per message, a cross where one was lost. "
-    about += "A click hides a kind or a node; with alt it hides all others."
+    clicks = hint("A click hides a kind or a node; with alt it hides all others.")
     title = "Messages in space and time"
     if recorded is None:
         how: Child = " Set record: messages in the experiment."
@@ -143,7 +148,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
         h("p", cls="said", data_part="said", role="status"),
         _message_table(),
     ]
-    return titled(title, h("p", about, some, cls="lead"), parts, id="spacetime", cls="spacetime")
+    return titled(title, h("p", about, clicks, some, cls="lead"), parts, id="spacetime", cls="spacetime")
 
 
 def _message_table() -> Markup:

@@ -20,7 +20,7 @@ def scrollable(label: str, *body: Child, cls: str = "scroll") -> Markup:
 
 def note(text: Child) -> Markup | None:
     """A paragraph in small print; None without a text."""
-    return h("p", text, cls="note") if text else None
+    return h("p", _prose(text), cls="note") if text else None
 
 
 def caveat(text: str) -> Markup:
@@ -30,7 +30,17 @@ def caveat(text: str) -> Markup:
 
 def remark(text: Child) -> Markup | None:
     """A second line in a cell of a table; None without a text."""
-    return h("span", text, cls="more") if text else None
+    return h("span", _prose(text), cls="more") if text else None
+
+
+def hint(text: str) -> Markup:
+    """How to use the mouse or the keys, which is not printed."""
+    return h("span", text, cls="hint")
+
+
+def _prose(text: Child) -> Child:
+    """The terminal's sentences have their code in backticks."""
+    return with_code(text) if isinstance(text, str) and not isinstance(text, Markup) else text
 
 
 def grid_line(y: float, label: str, *, left: float = 0, right: float | str = "100%", cls: str = "grid-line") -> Markup:

@@ -19,6 +19,7 @@ from splitbrain.experiments.text.printable import printable
 __all__ = ["Child", "Markup", "data_block", "h", "join", "with_code"]
 
 VOID = ("meta", "input", "br", "hr", "col")
+CODE = re.compile(r"`([^`]+)`")
 NAME = re.compile(r"[a-zA-Z][a-zA-Z0-9:-]*")
 
 
@@ -53,7 +54,7 @@ def join(children: Child) -> Markup:
 
 def with_code(text: str) -> list[Child]:
     """A message, with what it has in backticks as code."""
-    return [h("code", part) if index % 2 else part for index, part in enumerate(text.split("`"))]
+    return [h("code", part) if index % 2 else part for index, part in enumerate(CODE.split(text))]
 
 
 def data_block(name: str, value: Any) -> Markup:

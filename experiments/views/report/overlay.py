@@ -146,5 +146,5 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
         h("noscript", h("p", "The charts need JavaScript: open this file in a browser.", cls="empty")),
         h("div", h("div", data_part="choices"), h("div", data_part="zoom"), cls="tools"),
         h("p", cls="said", data_part="shown", role="status"),
-        h("div", h("div", cls="legend", data_part="legend"), frames, cls="panels", id="overlay"),
+        charts.panels(h("div", cls="legend", data_part="legend"), frames, name="overlay"),
     )

@@ -76,14 +76,31 @@ function drawOverlay(chosen, width) {
     coincide ? "The variants have the same throughput, latency and errors, so those lines coincide." : "",
     runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
   ].join(" ");
+  const panels = [];
   for (const old of document.querySelectorAll("#overlay [data-chart]")) {
     const host = old.cloneNode(), name = host.dataset.chart; // a new element, so that the old chart stops watching its size
     old.replaceWith(host);
     if (name === "faults") faultLanes(host, shared, variants);
     else if (name === "breaks") breakLanes(host, shared, variants.map(breaksOf));
-    else variantLines(host, shared, variants, width);
+    else panels.push(variantLines(host, shared, variants, width));
   }
+  overlayKeys(shared.view, panels);
   keepViewInAddress(document.getElementById("overlay"), shared.view);
+}
+
+let earlierKeys = null; // each choice in the menus makes a new view, and the keys must move only that
+
+/** Let keys move the charts, and read out their values at the cursor. */
+function overlayKeys(view, panels) {
+  earlierKeys?.abort();
+  earlierKeys = new AbortController();
+  keys(document.getElementById("overlay"), view, earlierKeys.signal);
+  const reading = document.querySelector("[data-part=reading]");
+  reading.textContent = "";
+  view.read = (ns) => {
+    const values = panels.map(({ options }) => `${options.title}: ${options.tip(ns).map((pair) => pair.join(" ")).join(", ")}`);
+    reading.textContent = [`At ${formatTime(ns, (view.domain[1] - view.domain[0]) / 400)} s`, ...values].join("; ");
+  };
 }
 
 function meaningOfLines(variants, seed) {
@@ -190,8 +207,9 @@ function variantLines(host, shared, variants, width) {
   });
   const values = lines.flatMap((line) => line.each.flat()).filter((value) => value !== null);
   const scale = isLatency ? waitScale(values, { gap: 0.18, mostTicks: 5 }) : linearScale(values);
-  new Panel(host, shared, {
-    label: `${host.parentNode.querySelector("h3").textContent} over time`, height: 120, axis: true,
+  const title = host.parentNode.querySelector("h3").textContent;
+  return new Panel(host, shared, {
+    title, label: `${title} over time`, height: 120, axis: true,
     draw(panel) {
       const y = (value) => panel.height * (1 - scale.share(value));
       const path = (line, [colour, dash], more) => svg("path", { d: linePath(panel, { level: { width }, first: 0, last: line.length }, line, y), style: `stroke:${colour}`, "stroke-dasharray": dash, ...more });

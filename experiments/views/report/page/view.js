@@ -62,7 +62,7 @@ const VIEW_KEYS = {
 };
 
 /** Let keys move the view while an element has the focus. Shift and an arrow move the cursor instead. */
-function keys(element, view) {
+function keys(element, view, signal = undefined) {
   element.addEventListener("keydown", (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || event.target.matches("input, select, textarea")) return;
     if (event.shiftKey && (event.key === "ArrowLeft" || event.key === "ArrowRight")) {
@@ -75,7 +75,7 @@ function keys(element, view) {
       view.point(null);
     } else return;
     event.preventDefault();
-  });
+  }, { signal });
 }
 
 /** Buttons that do what the keys do, for devices without a keyboard. */
@@ -153,8 +153,9 @@ function pointing(surface, view, frame, { onMove = null, onLeave = null } = {}) 
 function momentField(jumpTo) {
   const field = html("input", { type: "text", inputmode: "decimal", size: 7, placeholder: "12.3", "aria-label": "Go to a moment, in seconds" });
   field.addEventListener("change", () => {
-    const ns = Number(field.value.replace(",", ".")) * 1e9;
-    if (field.value.trim() && Number.isFinite(ns)) jumpTo(ns);
+    const [, number, unit] = field.value.trim().match(/^(.*?) *(ms|s|)$/);
+    const ns = Number(number.replace(",", ".")) * (unit === "ms" ? 1e6 : 1e9);
+    if (number && Number.isFinite(ns)) jumpTo(ns);
   });
   return html("label", {}, "go to", field, "s");
 }
