@@ -27,6 +27,7 @@ SCRIPTS = (
     "scene.js",
     "sort.js",
     "tradeoff.js",
+    "fit.js",
     "headings.js",
     "theme.js",
     "snapshot.js",
@@ -34,7 +35,7 @@ SCRIPTS = (
     "run.js",
 )
 """Concatenated in this order into the one script of every page."""
-STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css", "decision.css")
+STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css", "decision.css", "print.css")
 START = "pages.js"  # the end of that script
 FOOTER = "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere."
 

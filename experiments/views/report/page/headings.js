@@ -2,11 +2,11 @@
 
 function keepHeadingsInView() {
   const topPx = Math.max(0, document.querySelector(".bar")?.getBoundingClientRect().bottom ?? 0);
-  for (const head of document.querySelectorAll(":is(.designs, .block, .runs) > thead")) {
+  for (const head of document.querySelectorAll(":is(.designs, .block, .harms, .runs) > thead")) {
     const table = head.parentElement.getBoundingClientRect();
     const shiftPx = Math.min(topPx - table.top, table.height - 2 * head.offsetHeight);
     head.classList.toggle("following", shiftPx > 0);
-    head.style.setProperty("--shift", `${shiftPx}px`);
+    head.style.setProperty("--shift", `${shiftPx / (head.currentCSSZoom ?? 1)}px`);
   }
 }
 

@@ -4,6 +4,7 @@ function drawPage() {
   const run = dataOf("run");
   copyButtons();
   drawScene();
+  fitTables();
   if (run) return runPage(run);
   drawCurves(dataOf("curves")?.map((curve, index) => ({ ...curve, stroke: strokeOf(index) })));
   if (document.getElementById("overlay")) overlayCharts(dataOf("overlay"));

@@ -50,11 +50,15 @@ function showTime(run, diagram, ns) {
   if (diagram) diagram.around(at);
 }
 
-/** Scroll a picture so that the operation that can't be explained is visible. */
+/** Scroll a picture to the operation that can't be explained, but not past the first one that it contradicts. */
 function showMarked(scroll) {
   const marked = scroll.querySelector(".interval.stuck rect");
   if (!marked) return;
-  scroll.scrollLeft += Math.max(0, marked.getBoundingClientRect().right + 24 - scroll.getBoundingClientRect().right);
+  const lefts = [...scroll.querySelectorAll(":is(.named, .stuck) rect")].map((bar) => bar.getBoundingClientRect().left);
+  const frame = scroll.getBoundingClientRect(), names = scroll.querySelector(".owners").getBoundingClientRect();
+  const toFirst = Math.min(...lefts) - 4 - names.width - frame.left;
+  const toMarked = marked.getBoundingClientRect().right + 24 - frame.right;
+  scroll.scrollLeft += Math.max(0, Math.min(toFirst, toMarked));
 }
 
 /** The values under the cursor as text, for keyboard users and after a jump to a time. */
