@@ -45,7 +45,7 @@ class Orders:
         indexes = sorted(range(len(rows)), key=lambda index: rows[index].usual_index)
         for key in reversed(keys):  # each sort is stable, so the first key decides most
             criterion = self.criterion(key)
-            tiers = self._tiers if criterion.favours_fewer_answers else ()
+            tiers = self.tiers if criterion.favours_fewer_answers else ()
             indexes = sorted_indexes(indexes, criterion.values, is_descending=key.is_descending, tiers=tiers)
         return indexes
 
@@ -55,16 +55,17 @@ class Orders:
         note = f"sorted by {', then by '.join(phrases)}"
         if self.has_tiers(keys):
             names = self.table.short_names.names
-            demoted = dict.fromkeys(names[index] for index in self.indexes(keys) if self._tiers[index])
+            demoted = dict.fromkeys(names[index] for index in self.indexes(keys) if self.tiers[index])
             note += f"; {FEWER_ANSWERS}: {listed(list(demoted), most=MOST_NAMED)}"
         return note
 
     def has_tiers(self, keys: Sequence[SortKey]) -> bool:
         """Whether some row ranks lower in this order because it answers fewer requests."""
-        return any(self.criterion(key).favours_fewer_answers for key in keys) and any(self._tiers)
+        return any(self.criterion(key).favours_fewer_answers for key in keys) and any(self.tiers)
 
     @cached_property
-    def _tiers(self) -> list[int]:
+    def tiers(self) -> list[int]:
+        """The tier of each row."""
         return tiers_by_answers(self.table.rows)
 
 

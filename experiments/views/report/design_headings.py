@@ -67,6 +67,7 @@ class Headings(NamedTuple):
             self._control(column.head or group.title, criterion),
             scope="col" if column.head else "colgroup",
             aria_sort=direction_of(criterion.name, self.orders),
+            data_has_tiers=criterion.favours_fewer_answers,
         )
 
     def _control(self, text: str, criterion: Criterion) -> Markup:

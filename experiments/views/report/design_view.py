@@ -12,7 +12,8 @@ from splitbrain.experiments.views.report.elements import note, scrollable, title
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 
 BEST = "green: the best value of a column"
-FAILED = "✗: a failed check, a loss, a missed expectation or an untested step"
+FAILED = "✗: a failed check, a loss or an untested step"
+FAILED_OR_MISSED = "✗: a failed check, a loss, a missed expectation or an untested step"
 
 
 def design_view(
@@ -25,22 +26,26 @@ def design_view(
     """The table of whole runs with its notes. The UI passes names that are links, and links that sort."""
     view = arranged(screen.table)
     (band,) = view.bands
-    headings = Headings(Orders(table, screen.table), control)
+    orders = Orders(table, screen.table)
+    headings = Headings(orders, control)
     failures = failures_by_row(table)
     rows = []
     for row in band.rows:
         (index,) = row.designs
         name = h("th", _failure_mark(failures[index]), name_of(row), scope="row")
-        rows.append(h("tr", name, _entries(band, row), data_place=table.rows[index].usual_index))
+        tier = "odd-tier" if orders.tiers[index] % 2 else None  # the style sheet finds where the tier changes
+        rows.append(h("tr", name, _entries(band, row), data_place=table.rows[index].usual_index, cls=tier))
     has_best = any(entry.style == "best" for row in band.rows for entry in row.entries)
-    legend = "; ".join(text for text, is_needed in ((BEST, has_best), (FAILED, any(failures))) if is_needed)
+    has_expectations = any(column.kind == "expectation" for column in table.columns)  # a decision takes them away
+    failed = FAILED_OR_MISSED if has_expectations else FAILED
+    legend = "; ".join(text for text, is_needed in ((BEST, has_best), (failed, any(failures))) if is_needed)
     return h(
         "div",
         h("h2", view.title) if view.title else None,
         _table(view, "designs", _head(band, headings.corner(band), headings.cell), rows),
         h("p", screen.order_note, cls="note", id="order", role="status"),
         _remarks(view),
-        [note(with_code(text)) for text in (legend, *screen.notes) if text],
+        map(note, (legend, *screen.notes)),
         id="designs",
     )
 
@@ -62,9 +67,7 @@ def blocks_view(screen: DesignScreen, *, is_by_period: bool) -> Markup | None:
             body = h("h3", view.title), _block_table(view)
         elements.append(h("div", body, _remarks(view)))
     title = "Period by period" if is_by_period else "Failure by failure"
-    return (
-        titled(title, elements, [note(with_code(text)) for text in legend_of(views)], id="blocks") if elements else None
-    )
+    return titled(title, elements, map(note, legend_of(views)), id="blocks") if elements else None
 
 
 def _block_table(view: Arranged) -> Markup:
