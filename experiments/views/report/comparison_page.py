@@ -37,6 +37,8 @@ from splitbrain.experiments.views.report.group_outcome import GroupOutcome, grou
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.page import Page, Section, details_section, optional_section
 from splitbrain.experiments.views.report.scene import scene
+from splitbrain.experiments.views.report.tally import is_ok
+from splitbrain.experiments.views.report.tradeoff.figure import overview_figure
 from splitbrain.experiments.views.report.users_view import users_compared
 from splitbrain.experiments.views.report.words import as_sentence
 
@@ -101,7 +103,8 @@ def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, opt
     cells = [harms_view.drawn(table, title=title) for title, table in tables.periods]
     numbers = harms_view.numbers(tables.numbers)
     periods_title = "Periods" if cells else "Metrics"
-    periods = optional_section("harms", periods_title, *cells, *numbers, first_screen.asked_for(results), cls="answer")
+    asked_for = None if has_many else first_screen.asked_for(results)  # the table of designs has them
+    periods = optional_section("harms", periods_title, *cells, *numbers, asked_for, cls="answer")
     sections = [
         *(periods + strips if has_many else strips + periods),
         *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
@@ -115,8 +118,10 @@ def sides_page(compared: ComparedSides, tables: SideTables, drawn: Drawn, *, opt
     has_checks = any(run.summary and run.summary.verdicts for run in runs)
     failures = first_screen.failures(columns, drawn.pages, stated=compared.decided)
     answer = (
-        answer_of(results, compared, outcome, drawn.pages, failures=failures if has_many else None),
-        None if has_many else failures,
+        answer_of(results, compared, outcome),
+        failures,
+        overview_figure(columns) if has_many and not decision else None,
+        blocks_and_charts(compared, drawn.pages),
         map(caveat, (*caveats_of(columns, compared), *left_out, *drawn.notes)),
     )
     checks_fact = None if has_checks else "no checks"
@@ -162,24 +167,13 @@ def _point_title(side: str, point: str) -> str:
     return point if point.startswith(f"{side} ") else f"{side}: {point}"
 
 
-def answer_of(
-    results: Overview,
-    compared: ComparedSides,
-    outcome: GroupOutcome,
-    pages: Mapping[str, str],
-    *,
-    failures: Child = None,
-) -> Child:
-    """Why the runs are not ok, and then the sentence on two sides; or the table of more, with its blocks and charts.
-
-    Args:
-        failures: what stands between that table and the blocks.
-    """
+def answer_of(results: Overview, compared: ComparedSides, outcome: GroupOutcome) -> Child:
+    """Why the runs are not ok, and then the sentence on two sides, or the table of more."""
     problems: list[Markup] = []
     banner: Child = None
     if not compared.decision:  # which states what is amiss
         problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
-        banner = _banner(results, outcome, problems)
+        banner = _banner(results, compared.columns, outcome, problems=problems)
     comparison = compared.comparison
     if comparison is None:
         return banner
@@ -187,9 +181,7 @@ def answer_of(
     if compared.designs:
         table, screen = compared.designs
         amiss = banner if is_of_group else problems
-        above_blocks = amiss, design_view(table, screen), changes.warnings(comparison), failures
-        blocks = blocks_view(screen, is_by_period=not any(row.has_failures for row in table.rows))
-        return above_blocks, blocks, design_charts(table, pages)
+        return amiss, design_view(table, screen), changes.warnings(comparison)
     requested = changes.requested(comparison) if comparison.requested else None
     settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
     if is_of_group or compared.decision:
@@ -197,6 +189,15 @@ def answer_of(
         verdict = h("div", sentences, id="verdict") if sentences else None
         return banner, verdict, settings, changes.warnings(comparison), requested
     return changes.verdict(comparison), settings, problems, requested
+
+
+def blocks_and_charts(compared: ComparedSides, pages: Mapping[str, str]) -> list[Markup | None]:
+    """What explains the table of designs; nothing if there is none."""
+    if not compared.designs:
+        return []
+    table, screen = compared.designs
+    is_by_period = not any(row.has_failures for row in table.rows)
+    return [blocks_view(screen, is_by_period=is_by_period), design_charts(table, pages)]
 
 
 def _settings_beside_titles(comparison: Comparison, *, is_of_group: bool) -> Child:
@@ -216,12 +217,16 @@ def is_of_one_group(comparison: Comparison) -> bool:
     return len({run.origin.group for run in runs}) == 1 and has_designs(run.plan for run in runs)
 
 
-def _banner(results: Overview, outcome: GroupOutcome, problems: Sequence[Child]) -> Child:
+def _banner(results: Overview, columns: Sequence[Runs], outcome: GroupOutcome, *, problems: Sequence[Child]) -> Child:
     if results.ok and not problems:
         return None
-    if outcome.is_complete:
-        return verdicts.banner("bad", "Not ok", f"{results.verdict}.", problems)
-    return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems)
+    if not outcome.is_complete:
+        return verdicts.banner("unsure", "Not complete:", f"{results.verdict}.", problems)
+    are_ok = [is_ok(run) for _, runs in columns for run in runs]
+    sentence = f"{are_ok.count(False):,} of {counted(len(are_ok), 'run')} did not pass."
+    if all(are_ok):
+        sentence = "each run passed, but the group as a whole did not."
+    return verdicts.banner("bad", "Not ok:", sentence, problems)
 
 
 def state_of(results: Overview, outcome: GroupOutcome, cases: Iterable[Sequence[Run]]) -> Markup:

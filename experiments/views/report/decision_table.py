@@ -6,7 +6,7 @@ from splitbrain.experiments.compare.sides.pairing import LETTERS
 from splitbrain.experiments.results.decision.decision import Decision
 from splitbrain.experiments.views.decision.words import UNKNOWN, Cell, DecisionTable, Row, decision_table
 from splitbrain.experiments.views.report.elements import note, remark, scrollable
-from splitbrain.experiments.views.report.markup import Markup, h, with_code
+from splitbrain.experiments.views.report.markup import Markup, h
 from splitbrain.experiments.views.report.words import SIGNS
 
 MOST_WITH_REMARKS = 10  # with more designs, the remarks of cells become footnotes, so that each row takes one line
@@ -41,7 +41,7 @@ def decision_table_view(decision: Decision, *, with_numbers: bool, characters_ab
         "div",
         scrollable("The decision", element),
         note([h("span", h("sup", letter), f" {text} ", cls="footnote") for text, letter in footnotes.items()]),
-        note(with_code(" ".join(notes))) if notes else None,
+        note(" ".join(notes)) if notes else None,
         cls="decision-table",
     )
 

@@ -17,14 +17,22 @@ from splitbrain.experiments.views.tables.lines import Footnotes
 from splitbrain.experiments.views.tables.table import NO_HARM, HarmCell, HarmTable
 
 MOST_COLUMNS = 6  # with more designs, each gets a row if that makes fewer columns
+WORST = "worst failure"
 
 
-def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda _: None, *, title: str = "") -> Markup:
+def drawn(
+    table: HarmTable,
+    anchor_of: Callable[[HarmCell], str | None] = lambda _: None,
+    *,
+    title: str = "",
+    with_worst: bool = False,
+) -> Markup:
     """The rows and the notes. If the cells have charts, the table has their legend, and each cell only a caption.
 
     Args:
         anchor_of: the id of the element that a cell opens, if any.
         title: tells it from other tables of the page.
+        with_worst: whether it begins with each design's worst failure, if there are several.
     """
     notes, charts, rows = Footnotes(), CellCharts(table), table.all_rows
 
@@ -33,12 +41,14 @@ def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda
         content = (
             (chart, _phrases(caption_of(cell), notes, title=cell.text)) if chart else _phrases(cell.statements, notes)
         )
-        inner = h("button", content, type="button", value=anchor) if anchor else h("div", content)
-        return h("td", inner, cls=_colour_of(cell))
+        return h("td", _opening(anchor, content), cls=_colour_of(cell))
 
     heads: list[Child] = list(map(_head_of, table.designs, table.runs, first_leaders(table.runs))) or [*table.designs]
     titles: list[Child] = [row.title for row in rows]
     cells = [[drawn(cell) for cell in row.cells] for row in rows]
+    if with_worst and len(table.rows) > 1:
+        titles.insert(0, h("b", WORST))
+        cells.insert(0, [_worst_cell(table, column, anchor_of, notes=notes) for column in range(len(heads))])
     has_row_of_design = len(heads) > max(MOST_COLUMNS, len(rows))
     if has_row_of_design:
         heads, titles, cells = titles, heads, [list(column) for column in zip(*cells, strict=True)]
@@ -48,6 +58,23 @@ def drawn(table: HarmTable, anchor_of: Callable[[HarmCell], str | None] = lambda
     cls, label = ("harms", "Table of harms") if table.is_of_scenarios else ("harms periods", "Table of periods")
     element = h("table", head, body, cls=cls, style=f"--columns:{len(heads)}", data_by_design=has_row_of_design)
     return h("div", charts.legend(), scrollable(label, element), map(note, (table.summary, *notes.texts)))
+
+
+def _worst_cell(
+    table: HarmTable, column: int, anchor_of: Callable[[HarmCell], str | None], *, notes: Footnotes
+) -> Markup:
+    """The failure that harms one design most, with the caption of its cell."""
+    harmful = [row for row in table.rows if row.cells[column].design_cell and not row.cells[column].is_fine]
+    if not harmful:
+        return h("td", h("div", "none adds any harm"), cls="worst")
+    row = max(harmful, key=lambda row: row.cells[column].gravity)
+    cell = row.cells[column]
+    content = h("b", row.title), _phrases(caption_of(cell), notes, title=cell.text)
+    return h("td", _opening(anchor_of(cell), content), cls="worst")
+
+
+def _opening(anchor: str | None, content: Child) -> Markup:
+    return h("button", content, type="button", value=anchor) if anchor else h("div", content)
 
 
 def numbers(tables: Sequence[ShownTable]) -> list[Markup]:

@@ -20,7 +20,7 @@ from splitbrain.experiments.text.decoding import decoded
 from splitbrain.experiments.text.node_ranges import short_lists
 from splitbrain.experiments.views.report.bands import FaultImpact
 from splitbrain.experiments.views.report.elements import folded, note, remark, titled
-from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.words import as_sentence, table
 
 FAULTS_SHOWN = 200
@@ -38,7 +38,7 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, steps: tuple[Step
         workloads = workloads_of(stored.plan)
         timeout_note = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
         if timeout_note:
-            parts.append(note(with_code(as_sentence(timeout_note))))
+            parts.append(note(as_sentence(timeout_note)))
         if len(rows) > FAULTS_SHOWN:
             parts.append(note(f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here."))
     notes = notes_on(steps)

@@ -21,7 +21,7 @@ from splitbrain.experiments.views.overview.surfaces import surfaces
 from splitbrain.experiments.views.report import verdicts
 from splitbrain.experiments.views.report.charts import spread
 from splitbrain.experiments.views.report.elements import note, remark
-from splitbrain.experiments.views.report.markup import Child, Markup, h
+from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.views.report.models_map import models_map
 from splitbrain.experiments.views.report.page import Section, collapsed, optional_section
 from splitbrain.experiments.views.report.setup_view import file_given
@@ -84,7 +84,7 @@ def metric_table(columns: Sequence[Runs], metrics: list[str]) -> Markup:
         metric = MetricName.parse(name).metric
         meaning = METRICS[metric].formula if metric in METRICS else ""
         cells = (summary_text(name, [run.summary for run in side.runs], precise_value) for side in columns)
-        about = remark((h("code", name), f": {meaning}" if meaning else ""))
+        about = remark((h("code", name), with_code(f": {meaning}") if meaning else ""))
         rows.append([[_title(name, columns), about], *cells])
     head = [statistic_name(max(len(side.runs) for side in columns)) or "metric", *(side.name for side in columns)]
     return table(head, rows, figures=1)

@@ -20,6 +20,7 @@ from splitbrain.experiments.views.report.scene import scene
 from splitbrain.experiments.views.tables.table import CALM, HarmCell, HarmTable
 
 MOST_SCENES = 400  # runs with strips; the gravest come first
+TABLES = "scenarios"  # the id of the tables, to which each panel leads back
 
 
 class Panel(NamedTuple):
@@ -116,6 +117,7 @@ def drawn(
         first_screen.failures([Runs(panel.design, failed)], pages, is_whole_page=False),
         note(("Runs: ", [(side_sections.run_link(run, pages), " ") for run in ids])),
         verdicts.command_list(commands),
+        h("a", "↑ Back to the table", href=f"#{TABLES}", cls="way-back hint"),
         id=anchor_of(panel.design_cell),
         cls="cell",
         data_runs=" ".join(opened),

@@ -15,12 +15,13 @@ from splitbrain.experiments.views.report.comparison_page import (
     ComparedSides,
     PageOptions,
     answer_of,
+    blocks_and_charts,
     caveats_of,
     decision_head,
     sections_after_decision,
     state_of,
 )
-from splitbrain.experiments.views.report.elements import caveat, folded, note
+from splitbrain.experiments.views.report.elements import caveat, folded, hint, note
 from splitbrain.experiments.views.report.group_outcome import group_outcome
 from splitbrain.experiments.views.report.markup import Child, h
 from splitbrain.experiments.views.report.page import Page, Section, details_section, optional_section
@@ -28,7 +29,8 @@ from splitbrain.experiments.views.report.survival_cells import Panel
 from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.tables.table import HarmTable
 
-FILES = ("survival.css", "survival.js")
+FILES = ("survival.css", "survival.js", "way_back.js")
+HINT = "Click a cell, or move to it with the arrow keys, to see its run below the table."
 
 
 class ScenarioTable(NamedTuple):
@@ -72,12 +74,13 @@ def survival_page(
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     fabrics = "on " + " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for run in runs))
     state = state_of(results, outcome, [runs for table in found for runs in table.cases])
-    harms = [_table(design, table) for design, table in shown.tables.items()]
+    tables = [_table(design, table) for design, table in shown.tables.items()]
+    harms = h("div", note(hint(HINT)), tables, id=survival_cells.TABLES)
     has_cells_below = compared.designs is not None
     design_count = len(found) if len(found) > 1 else len(designs)  # each of several tables has the sides of one design
     caveats = (*_left_out(found), *compared.left_out, *caveats_of(designs, compared))
     answer = (
-        answer_of(results, compared, outcome, pages),
+        answer_of(results, compared, outcome),
         None if has_cells_below else harms,
         harms_view.numbers(shown.numbers),
         map(caveat, caveats),
@@ -87,9 +90,11 @@ def survival_page(
     cells = h(
         "div", drawn, frame, id="cells", data_first=_first_anchor([table.harms for table in shown.tables.values()])
     )
+    numbers = blocks_and_charts(compared, pages)
     sections = [
         *optional_section("harms", "Harms", harms if has_cells_below else None, cls="answer"),
         Section("strips", "What happened", cells),
+        *([Section("numbers", "In numbers", h("div", numbers, cls="answer"))] if any(numbers) else []),
         *optional_section("checks", "Checks", checks_table(designs, pages), outcome.tables()),
         details_section(
             changes.what_differs(comparison) if comparison else None,
@@ -119,7 +124,7 @@ def _table(design: str, table: ScenarioTable) -> Child:
     """The table, and collapsed below it all that its cells say, also at the places that it joins or leaves out."""
     opener = survival_cells.opener(table.survival)
     by_place = folded("All harms at each place", harms_view.drawn(table.by_place, opener), cls="places")
-    return harms_view.drawn(table.harms, opener, title=design), by_place
+    return harms_view.drawn(table.harms, opener, title=design, with_worst=True), by_place
 
 
 def _first_anchor(tables: Sequence[HarmTable]) -> str | None:

@@ -113,7 +113,7 @@ def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
     if not parts:
         parts.append(h("p", "The file names no checks and no expectations.", cls="empty"))
     in_header = clients_ran_out(summary.metrics)
-    parts += [note(with_code(f"Note: {short_lists(text)}")) for text in summary.notes if text != in_header]
+    parts += [note(f"Note: {short_lists(text)}") for text in summary.notes if text != in_header]
     parts += [note(f"Note: {line}.") for line in of_missing_values(summary.no_value, labelled=True)]
     return titled("Checks", parts, command_list(commands))
 
@@ -122,7 +122,7 @@ def _checks(summary: Summary) -> Markup:
     rows: list[list[Child]] = []
     for name, verdict in summary.verdicts.items():
         reason = verdict.reason or f"{checked_text(name, verdict)}."
-        rule = h("span", _checker_lines().get(name, ""), cls="more")
+        rule = remark(_checker_lines().get(name, ""))
         rows.append([name, word(verdict.valid), (reason, rule)])
     return table(["check", "result", "details"], rows, stack=True)
 
@@ -136,7 +136,7 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
     rows: list[list[Child]] = []
     for line in lines:
         left_out = [line.reason] if isinstance(line.reason, str) else caveats(line.text, metrics)
-        measured = _meaning(line.text), [remark(f"{text}.") for text in left_out]
+        measured = h("span", with_code(_meaning(line.text)), cls="meaning"), [remark(f"{text}.") for text in left_out]
         rows.append([line.text, word(line.holds), h("span", value_words(line), cls="still"), measured])
     return table(["expectation", "result", "value", "what is measured"], rows, stack=True)
 

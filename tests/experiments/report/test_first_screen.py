@@ -44,13 +44,14 @@ def test_a_failed_check_is_counted_for_its_side_and_has_an_example(tmp_path):
     sides = variants(tmp_path, keys=[PASSED] * 3, lock=[FAILED, PASSED, FAILED])
     text = first_screen(sides)
     assert "4 of 6 runs ok" in text
+    assert "Not ok: 2 of 6 runs did not pass." in text
     assert "check invariants passes check invariants fails in 2 of 3 runs" in periods_of(sides)
     assert re.search("lock: .*order7 was charged twice", text)
 
 
 def test_a_side_without_a_complete_run_is_named_and_nothing_is_called_ok(tmp_path):
     text = first_screen(variants(tmp_path, a=[PASSED], b=[None]))
-    assert "Not complete 1 of 2 runs ok" in text
+    assert "Not complete: 1 of 2 runs ok" in text
     assert "b has no complete run" in text
 
 

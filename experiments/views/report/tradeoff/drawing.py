@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.lists import listed
+from splitbrain.experiments.views.report.elements import hint
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.tradeoff.labels import dot_labels, is_numbered, limit_labels
 from splitbrain.experiments.views.report.tradeoff.measures import LimitLine, Measure, Reading, TradeOff
@@ -55,7 +56,7 @@ class Drawing(NamedTuple):
 
     title: str
     marks: Markup  # for an SVG that is as wide as the plotted area, begins at its top, and shows what overflows
-    remarks: Sequence[str]  # sentences on the designs that it shows only in part
+    remarks: Sequence[Child]  # sentences on the designs that it shows only in part
 
 
 def drawing(chart: TradeOff, x: Measure, y: Measure) -> Drawing:
@@ -73,9 +74,9 @@ def drawing(chart: TradeOff, x: Measure, y: Measure) -> Drawing:
         [_text(label, colour=LIMIT_COLOUR, cls="limit") for label in of_limits],
         [_name(label, meets=chart.meets[dot.design]) for dot, label in of_dots if label],
     )
-    remarks = list(_lacking_values(chart, dots))
+    remarks: list[Child] = list(_lacking_values(chart, dots))
     if not all(label for _, label in of_dots):
-        remarks.append("Some marks have no room for a label; point at a mark for its name.")
+        remarks.append(("Some marks have no room for a label. ", hint("Point at a mark for its name.")))
     return Drawing(f"{y.title} against {x.title}", h("g", marks), remarks)
 
 

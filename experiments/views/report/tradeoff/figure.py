@@ -30,6 +30,12 @@ def staleness_section(sides: Sequence[Runs]) -> list[Section]:
     return [Section("staleness", "Staleness", titled(TITLE, tradeoff_figure(chart)))]
 
 
+def overview_figure(sides: Sequence[Runs]) -> Markup | None:
+    """The picture that follows a table of designs without a decision; None if they don't differ in any metric."""
+    chart = trade_off(judged_runs(sides), {})
+    return tradeoff_figure(chart) if any(measure.tells_designs_apart for measure in chart.measures) else None
+
+
 def tradeoff_figure(chart: TradeOff) -> Markup | None:
     """The chart of the first two measures, with menus for the others; None if there are fewer than two."""
     measures = _offered(chart)
