@@ -116,7 +116,6 @@ def unfold(seen):
 
 
 def on_paper(seen):
-    seen.page.set_viewport_size({"width": PAPER_PX, "height": 1000})
     seen.page.emulate_media(media="print")
     seen.wait_until_drawn()
 
@@ -171,7 +170,7 @@ def test_a_phone_needs_no_sideways_scrolling_and_breaks_no_name(browser, pages, 
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_paper_has_all_cells_and_headings_and_nothing_for_the_mouse(browser, pages, kind):
-    seen = browser.open(pages[kind])
+    seen = browser.open(pages[kind], width=PAPER_PX)
     unfold(seen)
     shown = "main :is(th, td, h2, h3)"
     on_screen = [text.split() for text in texts_where(seen, shown)]
@@ -197,7 +196,7 @@ def test_keys_reach_all_that_moves_and_zoom_the_charts(browser, pages, kind):
 
 
 def test_the_first_sheet_names_the_filter_and_the_only_design(browser, pages):
-    seen = browser.open(pages["filtered"])
+    seen = browser.open(pages["filtered"], width=PAPER_PX)
     on_paper(seen)
     assert seen.text("#selection") == f"Filter: {FILTER}. It leaves out 5 of 6 designs."
     assert seen.text("#design") == "election_timeout=150ms..300ms fsync=1ms"

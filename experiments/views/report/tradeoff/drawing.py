@@ -10,7 +10,6 @@ from typing import NamedTuple
 
 from splitbrain.experiments.results.overview.formatting import precise_value
 from splitbrain.experiments.text.lists import listed
-from splitbrain.experiments.views.report.elements import hint
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.tradeoff.labels import dot_labels, is_numbered, limit_labels
 from splitbrain.experiments.views.report.tradeoff.measures import LimitLine, Measure, Reading, TradeOff
@@ -28,6 +27,7 @@ from splitbrain.experiments.views.report.tradeoff.room import LINE_PX, Label
 from splitbrain.experiments.views.report.tradeoff.scale import Scale, scale_of
 
 TICK_LABEL_PX = 64  # left of the plotted area
+UNLABELLED = "Some marks have no room for a label; point at a mark for its name."
 BELOW_PX = 40  # for the labels and the title of the horizontal axis
 NO_ANSWER = "no answer"
 LIMIT_COLOUR = "#b0421e"
@@ -56,7 +56,7 @@ class Drawing(NamedTuple):
 
     title: str
     marks: Markup  # for an SVG that is as wide as the plotted area, begins at its top, and shows what overflows
-    remarks: Sequence[Child]  # sentences on the designs that it shows only in part
+    remarks: Sequence[str]  # sentences on the designs that it shows only in part
 
 
 def drawing(chart: TradeOff, x: Measure, y: Measure) -> Drawing:
@@ -74,9 +74,9 @@ def drawing(chart: TradeOff, x: Measure, y: Measure) -> Drawing:
         [_text(label, colour=LIMIT_COLOUR, cls="limit") for label in of_limits],
         [_name(label, meets=chart.meets[dot.design]) for dot, label in of_dots if label],
     )
-    remarks: list[Child] = list(_lacking_values(chart, dots))
+    remarks = list(_lacking_values(chart, dots))
     if not all(label for _, label in of_dots):
-        remarks.append(("Some marks have no room for a label. ", hint("Point at a mark for its name.")))
+        remarks.append(UNLABELLED)
     return Drawing(f"{y.title} against {x.title}", h("g", marks), remarks)
 
 

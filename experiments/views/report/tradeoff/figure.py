@@ -6,11 +6,19 @@ from itertools import permutations
 from splitbrain.experiments.compare.sides.pairing import Runs
 from splitbrain.experiments.results.overview.readings import STALE
 from splitbrain.experiments.views.overview.tradeoff import LATENCY
-from splitbrain.experiments.views.report.elements import note, titled
+from splitbrain.experiments.views.report.elements import hint, note, titled
 from splitbrain.experiments.views.report.first_screen import judged_runs
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 from splitbrain.experiments.views.report.page import Section
-from splitbrain.experiments.views.report.tradeoff.drawing import BELOW_PX, LOOKS, MEANINGS, drawing, explanation, symbol
+from splitbrain.experiments.views.report.tradeoff.drawing import (
+    BELOW_PX,
+    LOOKS,
+    MEANINGS,
+    UNLABELLED,
+    drawing,
+    explanation,
+    symbol,
+)
 from splitbrain.experiments.views.report.tradeoff.labels import is_numbered
 from splitbrain.experiments.views.report.tradeoff.measures import Measure, TradeOff, trade_off
 from splitbrain.experiments.views.report.tradeoff.plane import PLOT_PX
@@ -67,7 +75,8 @@ def _offered(chart: TradeOff) -> list[Measure]:
 
 def _pair(chart: TradeOff, x: Measure, y: Measure) -> Child:
     title, marks, remarks = drawing(chart, x, y)
-    return h("svg", marks, height=PLOT_PX + BELOW_PX, role="img", aria_label=title, cls="sweep"), map(note, remarks)
+    notes = [note(hint(remark) if remark == UNLABELLED else remark) for remark in remarks]
+    return h("svg", marks, height=PLOT_PX + BELOW_PX, role="img", aria_label=title, cls="sweep"), notes
 
 
 def _menu(label: str, axis: str, measures: Sequence[Measure], *, chosen: int) -> Markup:
