@@ -101,11 +101,15 @@ def pages(tmp_path_factory):
 
 
 def texts_where(seen, selector, condition="true"):
-    """The texts of the visible elements that meet a condition on `element`."""
-    return seen.page.eval_on_selector_all(
+    """The texts of the visible elements that meet a condition on `element`.
+
+    One call finds and reads them, since a chart may replace the rows of its table between two.
+    """
+    return seen.page.evaluate(
+        f"""selector => [...document.querySelectorAll(selector)]
+                .filter(element => element.checkVisibility() && ({condition}))
+                .map(element => element.innerText)""",
         selector,
-        f"""all => all.filter(element => element.checkVisibility() && ({condition}))
-                      .map(element => element.innerText ?? element.textContent)""",
     )
 
 
