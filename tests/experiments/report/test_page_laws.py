@@ -160,6 +160,7 @@ def test_a_wide_screen_shows_each_table_once_and_whole(browser, pages, kind):
     unfold(seen)
     assert cut_off(seen) == []
     assert texts_where(seen, ".note, .more, .about, .meaning, .remarks", "element.innerText.includes('`')") == []
+    assert broken_words(seen) == []
     assert seen.said == []
 
 

@@ -102,6 +102,7 @@ class Scene {
   /** A variant's faults, its strip for each pool of users, and its lanes of leaders. */
   strips(run, index) {
     const name = html("button", { type: "button", text: this.names[index], title: this.names[index] });
+    letNameWrap(name);
     name.addEventListener("click", () => this.jumpTo(this.at, index));
     const bands = run.faults.map(({ span }) => html("i", { style: this.over(span) }));
     const surface = html("div", { class: "bands" }, ...bands, html("b"));
