@@ -1,6 +1,6 @@
 """Says which filters chose the runs of a page, for readers who did not see the command."""
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from pathlib import Path
 
 from splitbrain.experiments.define.selection import selected
@@ -18,10 +18,17 @@ def selection_text(store: Path, names: Sequence[str], filters: RunFilter) -> str
     if not (phrases := list(_phrases(filters))):
         return ""
     matching = {entry.folder for entry in _entries(store, names, filters._replace(by_design=True))}
-    designs = _folders_by_design(_entries(store, names, NO_FILTER))
-    left_out = sum(matching.isdisjoint(folders) for folders in designs)
+    return selection_words(phrases, _entries(store, names, NO_FILTER), matching, is_of_store=not names)
+
+
+def selection_words(
+    phrases: Sequence[str], entries: Sequence[Entry], matching: Collection[str], *, is_of_store: bool
+) -> str:
+    """The same for filters that are in words already, which kept the runs in the `matching` folders."""
+    designs = _folders_by_design(entries)
+    left_out = sum(folders.isdisjoint(matching) for folders in designs)
     amount = f"{left_out:,} of {counted(len(designs), 'design')}" if left_out else "no design"
-    among = " in the store" if left_out and not names else ""
+    among = " in the store" if left_out and is_of_store else ""
     return f"Filter: {'; '.join(phrases)}. It leaves out {amount}{among}."
 
 

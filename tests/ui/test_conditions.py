@@ -184,6 +184,7 @@ def test_compare_all_keeps_whole_designs_as_compare_does(client_of, swept_once):
     sides = splitbrain("compare", "--where", condition, "--json", store=swept_once).document["sides"]
     page = client_of(swept_once).get("/compare", query_string={"q": condition}).text
     assert len(sides) == 3
+    assert f"Filter: {condition}. It leaves out 1 of 4 designs in the store." in html.unescape(page)
     assert set(re.findall(r"/run\?id=(\w+)", page)) == {run for side in sides for run in side["runs"]}
 
 

@@ -140,11 +140,11 @@ class Conditions:
         """Like `_without_query`, but a term on metrics or checks has the result of each run's design."""
         if all(self._is_word_or_field(part.removeprefix("-")) for part in short_terms.parts_of(term)):
             return self._without_query(term)
-        reading: Reading = self._as_expectation(term)
-        if reading is None:
-            reading = self._unless_accepted(term)
-            if isinstance(reading, str) or not self._names_result(term):
-                return reading
+        if (results := self._as_expectation(term)) is not None:
+            return of_whole_designs(results, self.candidates)
+        reading = self._unless_accepted(term)
+        if isinstance(reading, str) or not self._names_result(term):
+            return reading
         if reading is None:
             holding, failing = self.matches(term), self.matches(f"NOT ({term})")
             reading = {folder: folder in holding for folder in holding | failing}

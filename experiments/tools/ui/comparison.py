@@ -9,13 +9,15 @@ from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.compare.sides.split import split_runs
 from splitbrain.experiments.compare.sides.tagged import newest
 from splitbrain.experiments.compare.sides.titles import name_sides
+from splitbrain.experiments.pipeline.selection import selection_words
+from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.ui.layout import address, menu
 from splitbrain.experiments.tools.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.tools.ui.reports import sides_response
 from splitbrain.experiments.tools.ui.rows import SEEDS_OF, Row, rows_by_tag, rows_named, rows_of
-from splitbrain.experiments.tools.ui.served import name_of, store
+from splitbrain.experiments.tools.ui.served import name_of, served_entries, store
 from splitbrain.experiments.tools.ui.table.listing import FACETS, folders_by_menus, matching_folders, rows_with
 from splitbrain.experiments.views.report.markup import h
 
@@ -56,11 +58,22 @@ def compare() -> Response:
         menu("Baseline", "baseline", titles, next(iter(titles))),
         h("a", "List", href=_list_address(picked), cls="button"),
     )
-    compared = list(sides.values())
-    if not picked:
-        in_scope = folders_by_menus([facet for facet in FACETS if facet != "result"])
-        compared = with_filtered_out(store(), compared, readable.of(entries), in_scope=in_scope)
-    return sides_response(compared, readable, lost, actions)
+    if picked:
+        return sides_response(list(sides.values()), readable, lost, actions)
+    in_scope = folders_by_menus([facet for facet in FACETS if facet != "result"])
+    compared = with_filtered_out(store(), list(sides.values()), readable.of(entries), in_scope=in_scope)
+    return sides_response(compared, readable, lost, actions, selection=_selection(entries))
+
+
+def _selection(kept: Sequence[Entry]) -> str:
+    """The filters of the address in words, as on a page of `splitbrain report`; empty without any."""
+    phrases = [f"{facet} {value}" for facet in FACETS if (value := request.args.get(facet))]
+    if condition := request.args.get("q", "").strip():
+        phrases.insert(0, condition)
+    named = folders_by_menus(())
+    entries = [entry for entry in served_entries() if entry.folder in named and not entry.problem]
+    folders = {entry.folder for entry in kept}
+    return selection_words(phrases, entries, folders, is_of_store="of" not in request.args) if phrases else ""
 
 
 def _matching_designs() -> list[Row]:

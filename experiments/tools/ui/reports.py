@@ -60,10 +60,12 @@ def group() -> Response:
     return sides_response(sides, readable, lost, actions)
 
 
-def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], actions: Child) -> Response:
+def sides_response(
+    sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], actions: Child, *, selection: str = ""
+) -> Response:
     """The page of some sides; with `save` in the address, as the file that `splitbrain report` writes."""
     is_chosen = is_baseline_chosen(sides, request.args.getlist("pick"), baseline=request.args.get("baseline") or None)
-    options = PageOptions({}, lost, request.args.getlist("metric"), is_baseline_chosen=is_chosen)
+    options = PageOptions({}, lost, request.args.getlist("metric"), is_baseline_chosen=is_chosen, selection=selection)
     if "save" in request.args:
         html = with_runs(sides, options._replace(lost=[*lost, *readable.left_out])).html()
         return Response(html, headers={"Content-Disposition": 'attachment; filename="comparison.html"'})

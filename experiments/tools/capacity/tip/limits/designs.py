@@ -66,7 +66,7 @@ class DesignFile:
         for variant in variants:
             if variant not in known:
                 raise BadRequest(f"--variant {variant}: the file has no such variant; {did_you_mean(variant, known)}")
-        self._variants = variants
+        self._variants = tuple(variants)
         if seeds is not None:
             self.sets |= {"seed": str(self.plans[0].seed), "repeat": str(seeds)}
 
