@@ -36,7 +36,7 @@ from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.exporters.guard import REPORT, guard_output
 from splitbrain.experiments.views.report.comparison_page import PageOptions
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
+from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, store_option
 
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
 SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
@@ -85,6 +85,8 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report --since 7d --sort -availability
     """
     if out == Path("-"):
+        if is_json_output():
+            raise BadRequest("-o - and --json both write to standard output; name a file, or leave --json out")
         out = STANDARD_OUTPUT
     guard_output(out, "html", inputs=names)
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())

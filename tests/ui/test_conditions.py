@@ -127,6 +127,10 @@ def terms_with_truths(runs):
         "raft": truths(is_raft),
         "variant:Dynamo": truths(lambda run: not is_raft(run)),
         "variant = 'raft'": truths(is_raft),
+        "(seed = 1) IS NOT TRUE": truths(lambda run: run.seed != 1),
+        "CASE WHEN seed = 1 THEN true END": truths(lambda run: True, applies=lambda run: run.seed == 1),
+        "tag:end": truths(lambda run: False),
+        "seed=2": truths(lambda run: run.seed == 2),
         "seed:1": truths(lambda run: run.seed == 1),
         "seed NOT IN (1, 7)": truths(lambda run: run.seed != 1),
         "ok": truths(lambda run: run.ok),
@@ -146,7 +150,7 @@ def draw_condition(rng, terms, depth=2):
     """A text with its truths. A space binds as AND does, and NOT more tightly."""
     if not depth or rng.random() < 0.2:
         text, truths = rng.choice(list(terms.items()))
-        if " " not in text and text != "ok" and rng.random() < 0.3:
+        if " " not in text and text != "seed=2" and rng.random() < 0.3:
             return f"-{text}", [float(truth != 1) for truth in truths]
         return (f"NOT {text}", [1 - truth for truth in truths]) if rng.random() < 0.2 else (text, truths)
     (first, of_first), (second, of_second) = (draw_condition(rng, terms, depth - 1) for _ in range(2))
@@ -162,18 +166,19 @@ def test_a_condition_selects_the_same_runs_in_the_ui_in_list_and_in_python(clien
         text, truths = draw_condition(rng, terms_with_truths(runs))
         expected = {run.run for run, truth in zip(runs, truths, strict=True) if truth == 1}
         assert listed(client, text) == expected, text
-        in_list = splitbrain("list", f"--where={text}", "--json", store=swept_once).document["runs"]
-        assert {row["run"] for row in in_list} == expected, text
+        in_list = splitbrain("list", f"--where={text}", "--json", store=swept_once).document
+        assert "error" not in in_list, text
+        assert {row["run"] for row in in_list["runs"]} == expected, text
         if expected:
             assert {run.stored.origin.run for run in load_runs(where=text, store=swept_once).runs} == expected, text
 
 
 def test_the_end_of_a_path_that_means_another_setting_in_other_runs_is_refused(client_of, tmp_path):
     store = tmp_path / "runs"
-    splitbrain("run", write(tmp_path, SMALL), store=store)
-    assert len(listed(client_of(store), "timeout=500ms")) == 1
     splitbrain("run", write(tmp_path, SMALL + "final: {wait: 1s}"), store=store)
-    error = "timeout is ambiguous; write one of final.timeout, workload.register.timeout"
+    assert len(listed(client_of(store), "timeout=500ms")) == 1
+    splitbrain("run", write(tmp_path, SMALL.replace("register", "set")), store=store)
+    error = "timeout is ambiguous; write one of workload.register.timeout, workload.set.timeout"
     assert error in shown(client_of(store), "timeout=500ms")
     assert error in refused(splitbrain("list", "--where", "timeout=500ms", store=store))
 

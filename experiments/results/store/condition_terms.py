@@ -11,7 +11,7 @@ COMMENT = r"--[^\n]*|/\*.*?(?:\*/|$)"
 _TOKEN = re.compile(
     rf"(?P<comment>{COMMENT})|{QUOTED}|\$(?P<tag>\w*)\$.*?\$(?P=tag)\$|\w+(?:[.-]\w+)*|[<>=!]+|\S", re.DOTALL
 )
-OPENING, CLOSING = ("(", "[", "{", "case"), (")", "]", "}", "end")
+OPENING, CLOSING = ("(", "[", "{"), (")", "]", "}")
 STARTS_OF_QUERIES = ("select", "from", "with")
 MAX_NESTING = 50  # deeper parentheses are one term, and so only SQL
 SHORT_METRICS = {
@@ -44,8 +44,10 @@ def tokens_of(text: str) -> list[Token]:
 def pieces_of(term: str) -> list[str]:
     """Split a term at the blanks that stand outside quotes, brackets and CASE."""
     spans: list[tuple[int, int]] = []
+    depth_before = 0
     for token, depth in _with_depths(tokens_of(term)):
-        is_inside = depth > 0 or token[0].lower() in CLOSING
+        is_inside = depth > 0 or depth_before > 0 or token[0] in CLOSING
+        depth_before = depth
         if spans and (is_inside or spans[-1][1] == token.start()):
             spans[-1] = spans[-1][0], token.end()
         else:
@@ -121,17 +123,20 @@ def _in_parentheses(operand: Sequence[Token]) -> Sequence[Token]:
         return ()
     for index, (token, depth) in enumerate(_with_depths(operand)):
         if token[0] == ")" and depth == 0:
-            is_last = index + 1 == len(operand)
-            return operand[1:index] if is_last or operand[index + 1][0].lower() == "is" else ()
+            rest = [token[0].lower() for token in operand[index + 1 :]]
+            return operand[1:index] if rest[:-1] in (["is"], ["is", "not"]) or not rest else ()
     return ()
 
 
 def _with_depths(tokens: Sequence[Token]) -> Iterator[tuple[Token, int]]:
     """Each token with the number of brackets around it."""
     depth = 0
+    has_case = {"case", "when"} <= {token[0].lower() for token in tokens}  # otherwise these are words like any other
     for token in tokens:
-        if token[0].lower() in CLOSING:
+        is_value = token.string.endswith(":", 0, token.start())  # as in `tag:end`
+        keyword = token[0].lower() if has_case and not is_value else ""
+        if token[0] in CLOSING or keyword == "end":
             depth -= 1
         yield token, depth
-        if token[0].lower() in OPENING:
+        if token[0] in OPENING or keyword == "case":
             depth += 1

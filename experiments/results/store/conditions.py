@@ -100,22 +100,29 @@ class Conditions:
 
     def _without_query(self, term: str) -> Reading:
         """Read a term that can't be SQL: words, fields, or an expectation."""
-        parts = short_terms.parts_of(term)
-        if not all(self._is_word_or_field(part.removeprefix("-")) for part in parts):
+        if not self._is_only_short(term):
             return self._as_expectation(term)
+        parts = short_terms.parts_of(term)
         if len(parts) > 1 or term.startswith("-"):
             return _written_out(parts)
         if field := short_terms.FIELD.fullmatch(term):
             return short_terms.field_results(field["name"], field["value"], self.candidates)
         results = short_terms.word_results(term, self.candidates)
-        if not self.is_search and not any(results.values()):
-            is_setting = term in self._paths
-            raise BadRequest(needs_value(term) if is_setting else short_terms.no_such_word(term, self.candidates))
+        if not any(results.values()):
+            if "." in term and term in self._paths:
+                raise BadRequest(needs_value(term))
+            if not self.is_search:
+                raise BadRequest(short_terms.no_such_word(term, self.candidates))
         return results
+
+    def _is_only_short(self, term: str) -> bool:
+        """Whether a term must not be tried as SQL, which would take any number for true, and subtract `-ok`."""
+        parts = short_terms.parts_of(term)
+        return "-ok" in parts or all(self._is_word_or_field(part.removeprefix("-")) for part in parts)
 
     def _is_word_or_field(self, term: str) -> bool:
         """A column of numbers or truths, such as `ok`, is a condition in SQL, and no word to search for."""
-        name = term.strip('"').lower().removeprefix("runs.")
+        name = _column_name(term)
         is_text = name in RUNS and "VARCHAR" in RUNS[name].kind
         is_sql = name in TRUTHS or (name in self.columns and not is_text)
         return bool(short_terms.FIELD.fullmatch(term) or (short_terms.WORD.fullmatch(term) and not is_sql))
@@ -138,7 +145,7 @@ class Conditions:
 
     def _by_design(self, term: str) -> Reading:
         """Like `_without_query`, but a term on metrics or checks has the result of each run's design."""
-        if all(self._is_word_or_field(part.removeprefix("-")) for part in short_terms.parts_of(term)):
+        if self._is_only_short(term):
             return self._without_query(term)
         if (results := self._as_expectation(term)) is not None:
             return of_whole_designs(results, self.candidates)
@@ -152,7 +159,7 @@ class Conditions:
 
     def _names_result(self, term: str) -> bool:
         """Whether a term names a metric or a check."""
-        names = {name[0].strip('"').lower().removeprefix("runs.") for name in NAME.finditer(term)}
+        names = {_column_name(name[0]) for name in NAME.finditer(term)}
         checks = {check for entry in self.candidates for check in entry.verdicts}
         compared = short_terms.COMPARISON.fullmatch(term)
         if compared and compared["name"] in short_terms.FIELDS:  # its value may be `failed`, like the metric
@@ -253,6 +260,10 @@ def _written_out(parts: Sequence[str]) -> str:
     """Terms that stood side by side. A minus selects the runs that its term does not, also if that is unknown."""
     terms = (f"({part[1:]}) IS NOT TRUE" if part.startswith("-") else part for part in parts)
     return " AND ".join(terms)
+
+
+def _column_name(text: str) -> str:
+    return text.strip('"').lower().removeprefix("runs.")
 
 
 def _check_word(term: str) -> None:

@@ -111,12 +111,9 @@ def _where(store: Path, candidates: Sequence[Entry], condition: str, filters: Ru
 
     try:
         conditions = Conditions(store, with_todays_metrics(store, candidates, if_named_in=condition))
-        folders = conditions.matches(condition)  # only this has all errors
-        if filters.by_design:
-            folders = conditions.matches(condition, by_design=True)
+        return conditions.matches(condition, by_design=filters.by_design)
     except BadRequest as error:
         raise BadRequest(f"--where {condition}: {error}") from error
-    return folders
 
 
 def _moment_ns(text: str) -> int:

@@ -54,8 +54,12 @@ def with_peers(listed: Sequence[Entry], stored: Sequence[Entry]) -> list[Entry]:
 
 
 def paths_ending_in(name: str, paths: Iterable[str]) -> list[str]:
-    """The settings that the end of a path names, such as `nodes`. Of several, only the shortest ones count."""
+    """The settings that the end of a path names, such as `nodes`. Of several, only the shortest ones count.
+
+    Those of the final phase count only if there is no other, since nobody means `final.timeout` by `timeout`.
+    """
     matches = sorted({path for path in paths if f".{path}".endswith(f".{name}")})
+    matches = [path for path in matches if not path.startswith("final.")] or matches
     depth = min((path.count(".") for path in matches), default=0)
     return [path for path in matches if path.count(".") == depth]
 

@@ -18,7 +18,7 @@ from splitbrain.experiments.text.near_words import did_you_mean
 
 FIELDS: dict[str, Callable[[Entry], Iterable[str]]] = {
     "experiment": lambda entry: [entry.experiment],
-    "variant": lambda entry: [entry.variant or ""],
+    "variant": lambda entry: [entry.variant] if entry.variant else [],
     "result": results_of,
     "tag": lambda entry: entry.tags,
     "group": lambda entry: [entry.group],
@@ -30,7 +30,7 @@ VERDICTS = {"passed": True, "failed": False, "unknown": "unknown", "valid": True
 _BARE = r"""[^\s<>=!:()\[\]'"\u2264\u2265\u2260]+"""
 WORD = re.compile(rf'(?!-){_BARE}|"[^"]+"')
 FIELD = re.compile(rf"(?P<name>{'|'.join(FIELDS)}):(?P<value>{QUOTED}|{_BARE})")
-COMPARISON = re.compile(r"(?P<name>[A-Za-z_][\w.\[\]-]*)\s*(?P<sign><=|>=|<>|!=|==|[<>=:])\s*(?P<value>.+)", re.DOTALL)
+COMPARISON = re.compile(r"(?P<name>[A-Za-z_][\w.\[\]-]*)\s*(?P<sign><=|>=|<>|!=|==|[<>=:])\s*(?P<value>[^=>].*)")
 SHORT_METRIC = re.compile(rf"{QUOTED}|(?<![\w.])(?:{'|'.join(SHORT_METRICS)})\b")
 
 _JOINING = ("and", "or", "in", "is", "like", "ilike", "between", "+", "-", "*", "/", "||")
@@ -56,11 +56,12 @@ def parts_of(term: str) -> list[str]:
 
 
 def word_results(word: str, entries: Sequence[Entry]) -> Results:
-    """Whether each run has a word in its id, its names, its tags, its note or the values that it was given."""
+    """Whether each run has a word in its id, its names, its tags, its note or its given values, or as its result."""
     wanted, results = word.strip('"').lower(), {}
     for entry in entries:
         texts = (entry.folder, entry.run, entry.experiment, entry.variant or "", entry.group, entry.note, *entry.tags)
-        results[entry.folder] = wanted in " ".join((*texts, *map(str, entry.params.values()))).lower()
+        is_in_texts = wanted in " ".join((*texts, *map(str, entry.params.values()))).lower()
+        results[entry.folder] = is_in_texts or wanted in results_of(entry)
     return results
 
 
@@ -82,7 +83,7 @@ def named_results(term: str, entries: Sequence[Entry]) -> Results | None:
     name, value = comparison["name"], comparison["value"]
     results: Results
     if name in FIELDS and re.fullmatch(f"{QUOTED}|{_BARE}", value):
-        results = field_results(name, value, entries)
+        results = field_results(name, value, [entry for entry in entries if name != "variant" or entry.variant])
     elif checked := [entry for entry in entries if name in entry.verdicts]:
         verdict = VERDICTS[_require_one_of(name, unquoted(value).lower(), VERDICTS)]
         results = {entry.folder: entry.verdicts[name] == verdict for entry in checked}

@@ -35,8 +35,10 @@ def compare() -> Response:
     if not any(row.tag for row in chosen):  # a tag has runs of any age
         chosen.sort(key=lambda row: row.first.created_ns)
     entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
-    if not 0 < len(entries) <= MOST_RUNS:
-        raise BadRequest(f"These are {len(entries):,} runs. Choose or filter between 1 and {MOST_RUNS:,}.")
+    if not entries:
+        raise BadRequest("No design matches the filter. In a comparison, most seeds of a design must meet a limit.")
+    if len(entries) > MOST_RUNS:
+        raise BadRequest(f"These are {len(entries):,} runs. Choose or filter at most {MOST_RUNS:,}.")
     readable = OpenedRuns(entries)
     designs = _designs(readable)
     split = request.args.get("sides", "")
