@@ -1,5 +1,6 @@
 """`splitbrain sweep`: a grid with one table, which goes on where it stopped."""
 
+import re
 from pathlib import Path
 
 import duckdb
@@ -25,7 +26,8 @@ def test_the_grid_is_run_summed_up_and_kept_as_one_row_a_run(tmp_path: Path) -> 
     assert len(rows) == 8
     assert {row[1] for row in rows} == {1, 2}
     again = splitbrain(*asked, store=tmp_path / "s")
-    assert again.document == document
+    run_id = r'"run": "\w+"'  # a reused run is a copy with an id of its own
+    assert re.sub(run_id, "", again.out) == re.sub(run_id, "", said.out)
     assert "reused 8 of 8" in again.err
     assert len(runs(tmp_path / "s")) == 16
 

@@ -102,17 +102,25 @@ def screen_of(runs):
 def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     runs = grid_of(designs, chosen, kind, seeds)
     screen = screen_of(runs)
-    lines = screen.splitlines()
     done = finished(runs)
+    ending = ending_of(done)
+    assert all(len(line) <= 80 or ": splitbrain" in " ".join(line.split()) for line in screen.splitlines()), screen
+    assert not re.search(r"[{}]|\['", screen)
+    decision = "".join(f"{line}\n" for line in ending.decision_lines(80))
+    assert screen.endswith(decision), screen
+    assert bool(decision) == (len(chosen) > 1)
+    screen = screen.removesuffix(decision)
+    lines = screen.splitlines()
     has_table = len(chosen) > 2
-    problems = height(problem_lines(runs_by_variant(done), judged_together(done, whole=True), has_table=has_table), 80)
+    problems = height(problem_lines(runs_by_variant(done), judged_together(done, whole=True), ending), 80)
     if not has_table:
         with patch.multiple("splitbrain.experiments.views.terminal.screen", FEW_LINES=0, LINES=0):
-            shortest = screen_of(runs).splitlines()
+            shortest = screen_of(runs).removesuffix(decision).splitlines()
         assert len(lines) - problems <= (29 if height(shortest, 80) <= 29 else 45), screen
     else:
         table = design_table(compare_sides(by_point(runs), with_shift=False))
-        blocks, whole_runs = design_screen(table).block_lines(80), design_screen(table).table_lines(80)
+        shown = design_screen(table, ending.decision)
+        blocks, whole_runs = shown.block_lines(80), shown.table_lines(80)
         assert "\n".join(map(str, blocks)) in screen, screen
         assert screen.endswith("\n".join(map(str, whole_runs)) + "\n"), screen
         assert len(table.rows) == len(chosen)
@@ -121,8 +129,6 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
         )
     assert "cut off" in " ".join(screen.split()), screen
     assert "without a fault" in screen, screen
-    assert all(len(line) <= 80 or ": splitbrain" in " ".join(line.split()) for line in lines), screen
-    assert not re.search(r"[{}]|\['", screen)
     for broken in (one for run in runs for one in all_broken(run.summary)):
         if has_table and broken.name == LIMIT:
             groups = design_screen(table).table.groups

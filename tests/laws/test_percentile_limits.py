@@ -50,10 +50,11 @@ def limits_on(history):
             continue
         labels, where = ",".join(filter(None, (users, phase))), f"{USERS[users]} AND {PHASES[phase]}"
         name = f"{metric}[{labels}]" if labels else metric
-        near_ns = duckdb.execute(NEAR_LIMITS.format(where), {"history": history, "share": per_mille / 1000}).fetchone()
+        values = {"history": history, "share": per_mille / 1000}
+        (near_ns,) = duckdb.execute(NEAR_LIMITS.format(where), values).fetchall()
         for limit_ns in {wait_ns + step_ns for wait_ns in near_ns if wait_ns for step_ns in (-1, 1)}:
             values = {"history": history, "limit_ns": limit_ns, "per_mille": per_mille}
-            (holds[f"{name} < {limit_ns}ns"],) = duckdb.execute(IN_TIME.format(where), values).fetchone()
+            ((holds[f"{name} < {limit_ns}ns"],),) = duckdb.execute(IN_TIME.format(where), values).fetchall()
     return holds
 
 

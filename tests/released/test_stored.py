@@ -189,10 +189,10 @@ def test_the_corrected_metrics_of_a_run_are_those_of_its_history(folder, tmp_pat
     run = copy_of_run(folder, tmp_path)
     plan, metrics = run.stored.plan, run.metrics
     values = {"history": str(folder / "history.parquet"), "begin_ns": plan.warm_up_ns, "end_ns": plan.duration_ns}
-    (longest_gap_ms,) = duckdb.execute(LONGEST_GAP_MS, values).fetchone()
+    ((longest_gap_ms,),) = duckdb.execute(LONGEST_GAP_MS, values).fetchall()
     if plan.final is None:  # on Ray, the first release sent a few requests after the end, which count too
         values["end_ns"] *= 2
-    answered, unanswered = duckdb.execute(COUNTS, values).fetchone()
+    ((answered, unanswered),) = duckdb.execute(COUNTS, values).fetchall()
     failed = unanswered + metrics.get("unsent", 0)
     assert (metrics.get("failed", 0), metrics.get("unanswered", 0)) == (failed, failed)
     if answered + failed:

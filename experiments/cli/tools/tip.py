@@ -104,7 +104,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     splitbrain tip tipping-point
     splitbrain tip tipping-point --set chaos.0.for=4s --seeds 5
     splitbrain tip tipping-point --trigger chaos.0.surge.factor=1..20
-    splitbrain tip raft-vs-dynamo --by expect --set 'expect=[availability>=90%]'
+    splitbrain tip snapshot-catch-up --by expect
 
     Results are saved, so repeating the command continues an interrupted search.
     """

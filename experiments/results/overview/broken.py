@@ -1,6 +1,7 @@
 """The checks and expectations that did not pass, and what runs left untested."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import filterfalse
 
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.short_names import short_names
@@ -54,14 +55,17 @@ def all_broken(judged: Summary | Judged) -> list[CheckResult]:
     return failures if is_explained else [*failures, *tolerated_unknowns]
 
 
-def broken_lines(summaries: Sequence[Summary]) -> list[str]:
+def broken_lines(summaries: Sequence[Summary], *, unless: Callable[[CheckResult], bool] = lambda _: False) -> list[str]:
     """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason.
 
     The notes of the first failed run that has any are appended.
+
+    Args:
+        unless: whether a result needs no line, because the caller shows it elsewhere.
     """
     by_outcome: dict[tuple[str, str], list[tuple[Summary, CheckResult]]] = {}
     for summary in summaries:
-        for broken in all_broken(summary):
+        for broken in filterfalse(unless, all_broken(summary)):
             by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))
     lines = []
     for (name, _), failures in by_outcome.items():

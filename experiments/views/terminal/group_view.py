@@ -95,7 +95,7 @@ def print_group(
     out.print(headline, soft_wrap=True)
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
     print_lines(out, (Text(line, style=YELLOW) for line in (*cluster_note_lines(variants), *remark_lines(variants))))
-    print_broken_of(out, done, group)
+    print_broken_of(out, done, group, ending)
 
 
 def _interrupted(done: Sequence[Finished]) -> str:
@@ -128,12 +128,12 @@ def _print_metrics(out: Console, done: Sequence[Finished], expected: Sequence[Gr
         out.print()
 
 
-def print_broken_of(out: Console, done: Sequence[Finished], group: str) -> None:
+def print_broken_of(out: Console, done: Sequence[Finished], group: str, ending: Ending) -> None:
     """Print what broke by variant, the command that repeats the first such run, and the one that opens a page."""
     broken = [run for run in done if all_broken(run.summary)]
     if broken:
         out.print()
-        out.print(_outcomes(done))
+        out.print(_outcomes(done, ending))
         out.print()
         first = min(broken, key=lambda run: run.summary.ok)
         out.print(replay_of(first.path, fabric=first.plan.fabric, repeats=known_to_repeat(first.plan)), soft_wrap=True)
@@ -153,12 +153,14 @@ def more_and_page(arguments: str, width: int) -> list[str]:
     return [both] if len(both) <= width else [f"more:   {show}", f"page:   {report}"]
 
 
-def _outcomes(done: Sequence[Finished]) -> TextTable:
+def _outcomes(done: Sequence[Finished], ending: Ending) -> TextTable:
     """A row for each variant: the number of its runs that are ok, and what broke in how many, with the first reason."""
     columns = side_by_side(done)
-    rows = [(name, runs, broken_lines([run.summary.beside_harms for run in runs])) for name, runs in columns.items()]
-    if len(rows) > BROKEN_SHOWN:
-        rows.sort(key=lambda row: not row[2])  # if rows must be left out, drop the ok ones first
+    rows = []
+    for name, runs in columns.items():
+        rows.append((name, runs, broken_lines([run.summary.beside_harms for run in runs], unless=ending.has_decided)))
+    if len(rows) > BROKEN_SHOWN:  # if rows must be left out, drop the ok ones first
+        rows.sort(key=lambda row: not any(all_broken(run.summary) for run in row[1]))
     table = plain_table("variant", "runs ok", "checks that did not pass")
     for name, runs, broken in rows[:BROKEN_SHOWN]:
         ok_count = sum(run.summary.ok for run in runs)
