@@ -96,7 +96,8 @@ def test_equal_sides_seldom_differ_and_intervals_hold_a_known_change(pool: Pool,
     intervals = [
         (row.low, row.high)
         for one in drawn(pool, seeds=seeds, paired=paired, ratio=RATIO)
-        for row in one.shown
+        for part in one.parts
+        for row in part.shown
         if row.name.startswith("latency") and row.low is not None and row.high is not None
     ]
     assert len(intervals) >= COMPARISONS, "a run may have too few operations for a 99th percentile, but has a median"
