@@ -332,10 +332,10 @@ def _tip_hint(finished: list[Finished], file: str, store: Path, changes: Changes
     from splitbrain.experiments.run.tip_hint import some_design_holds, tip_command  # lazy: most runs get no hint
     from splitbrain.experiments.views.terminal.group_view import store_option_of  # lazy: it imports the tables
 
-    command = tip_command([done.plan for done in finished], file, overrides(changes))
-    if not command or not some_design_holds((done.plan, done.summary) for done in finished):
+    if not some_design_holds((done.plan, done.summary) for done in finished):
         return []
-    return [f"breaking point: `{command}{store_option_of(store)}`"]
+    command = tip_command([done.plan for done in finished], file, overrides(changes))
+    return [f"breaking point: `{command}{store_option_of(store)}`"] if command else []
 
 
 def answer(

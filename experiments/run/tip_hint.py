@@ -6,6 +6,7 @@ from pathlib import Path
 
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.repeatable import is_repeatable
+from splitbrain.experiments.define.selection import as_options
 from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.catalogue import experiment_file
 from splitbrain.experiments.define.spec.fault_lengths import longest_fault
@@ -41,7 +42,7 @@ def tip_command(plans: Sequence[Plan], file: str, sets: Mapping[str, str]) -> st
         return ""  # a matrix of whole steps would replace the size
     words = ["splitbrain", "tip", file, "--by", "expect", "--trigger", path]
     if any(design.variant not in variants for design in designs):
-        words += [word for variant in sorted(filter(None, variants)) for word in ("--variant", variant)]
+        words += as_options("--variant", tuple(sorted(filter(None, variants))))
     for setting, text in sets.items():
         words += ["--set", f"{setting}={text}"]
     return shlex.join(words)

@@ -105,8 +105,11 @@ class Decision(NamedTuple):
 
 def decide(runs_by_design: Mapping[str, Sequence[Run]]) -> Decision | None:
     """The decision between some designs, none of which lacks a run; None if the file asks for no choice."""
+    plans = (plan for runs in runs_by_design.values() for plan, _ in runs)
+    if len(runs_by_design) < LEAST_DESIGNS or not any(map(objectives_of, plans)):
+        return None
     designs = [judged_design(name, runs) for name, runs in runs_by_design.items()]
-    if len(designs) < LEAST_DESIGNS or not _asks_for_choice(designs):
+    if not _asks_for_choice(designs):
         return None
     objectives = dict.fromkeys(text for design in designs for text in design.results)
     return Decision(list(objectives), sorted(designs, key=lambda design: not design.is_accepted))

@@ -58,10 +58,18 @@ class DecisionTable(NamedTuple):
 
 def decision_sentence(decision: Decision) -> str:
     """`2 of 6 designs meet the expectations: raft, lease.`"""
+    return " ".join(sentence_parts(decision))
+
+
+def sentence_parts(decision: Decision) -> list[str]:
+    """The count of the accepted designs, and then their names. Each part ends with its punctuation."""
     names = [design.name for design in decision.accepted]
     verb = "meets" if len(names) == 1 else "meet"
-    sentence = f"{len(names)} of {len(decision.designs)} designs {verb} the expectations"
-    return f"{sentence}: {', '.join(first_few(names, MOST_NAMES))}." if names else f"{sentence}."
+    count = f"{len(names)} of {len(decision.designs)} designs {verb} the expectations"
+    if not names:
+        return [f"{count}."]
+    *others, last = first_few(names, MOST_NAMES)
+    return [f"{count}:", *(f"{name}," for name in others), f"{last}."]
 
 
 def decision_table(decision: Decision) -> DecisionTable:

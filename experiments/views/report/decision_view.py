@@ -3,7 +3,6 @@
 That part is made to be printed alone, on one page.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.results.decision.decision import Decision
@@ -14,7 +13,7 @@ from splitbrain.experiments.results.store.what_ran import what_ran_in_short
 from splitbrain.experiments.results.survival.names import as_design
 from splitbrain.experiments.text.amounts import time_text
 from splitbrain.experiments.text.lists import joined
-from splitbrain.experiments.views.decision.words import decision_sentence
+from splitbrain.experiments.views.decision.words import sentence_parts
 from splitbrain.experiments.views.report.decision_table import decision_table_view
 from splitbrain.experiments.views.report.elements import note
 from splitbrain.experiments.views.report.markup import Child, Markup, h, join
@@ -42,8 +41,8 @@ def decision_view(decision: Decision, heading: Child, reservations: Child) -> Ma
 
 def _sentence(decision: Decision) -> Markup:
     """The names are in lighter type, and a line breaks between them rather than within one."""
-    count, colon, names = decision_sentence(decision).partition(": ")
-    return h("h2", count, colon, [(h("span", name), " ") for name in re.split(r"(?<=,) ", names) if name])
+    count, *names = sentence_parts(decision)
+    return h("h2", count, [(" ", h("span", name)) for name in names])
 
 
 def _what_ran(decision: Decision) -> str:

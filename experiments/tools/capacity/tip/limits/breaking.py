@@ -21,7 +21,7 @@ BISECTED = 3  # about how many sizes are tried between two doublings
 
 
 class LimitSearch:
-    """Searches for the breaking points of all designs in lockstep, with one size for each in every round."""
+    """Searches for the breaking points of all designs together. In every round, a design tries a single size."""
 
     def __init__(self, file: DesignFile, store: Path, *, trigger: str | None, told: Callable[[int], None]) -> None:
         """Args:
