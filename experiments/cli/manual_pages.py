@@ -1,4 +1,4 @@
-"""The reference pages that need the upper layers: commands.md from the help texts, adversaries.md from docstrings."""
+"""docs/reference/commands.md, from the help texts."""
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -7,9 +7,7 @@ from inspect import cleandoc
 import click
 
 from splitbrain.experiments.cli import COMMANDS, HELP, SECTIONS, cli
-from splitbrain.experiments.tools.search.hunt.adversaries.table import ADVERSARIES, THEMES
-from splitbrain.experiments.tools.search.hunt.themes import OF_ONE_SYSTEM
-from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, table
+from splitbrain.experiments.views.reference.markup import fill_page, link, prose, table
 
 _Option = tuple[str, str]
 """The flags of an option, and its help."""
@@ -74,13 +72,3 @@ def _help_paragraph(text: str) -> str:
         return prose(text)
     lines = text.removeprefix("\b\n")
     return f"```{'sh' if lines.startswith('splitbrain ') else 'text'}\n{lines}\n```"
-
-
-def adversaries_md() -> str:
-    """The table of adversaries."""
-    rows = (
-        (f"`{name}`", adversary.__doc__ or "", "no" if name in OF_ONE_SYSTEM else "yes")
-        for name, adversary in ADVERSARIES.items()
-    )
-    themes = code_list(" + ".join(adversary.__name__ for adversary in theme) for theme in THEMES)
-    return fill_page("adversaries", themes=themes, adversaries=table(("adversary", "what it does", "services"), rows))

@@ -11,7 +11,8 @@ from splitbrain.experiments.cli import COMMANDS, cli
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.views.reference import api, glossary, markup
 from splitbrain.experiments.views.reference.concepts import CONCEPTS
-from splitbrain.experiments.views.reference.documents import DOCS, documents
+from splitbrain.experiments.views.reference.documents import documents
+from splitbrain.experiments.views.reference.markup import DOCS, GENERATED
 
 
 @pytest.fixture(scope="module")
@@ -20,7 +21,8 @@ def pages():
 
 
 def test_the_reference_is_as_new_as_the_code(pages):
-    assert {str(page.relative_to(DOCS)) for page in DOCS.glob("reference/**/*.*")} == set(pages)
+    marked = {str(page.relative_to(DOCS)) for page in DOCS.rglob("*.md") if GENERATED.search(page.read_text())}
+    assert marked == set(pages)
     assert [name for name, text in pages.items() if (DOCS / name).read_text() != text] == [], "run `make docs`"
 
 

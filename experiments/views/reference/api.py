@@ -187,7 +187,7 @@ def _errors_table() -> str:
 
 def nodes_md() -> str:
     """The page of `splitbrain.nodes`."""
-    return fill_page("nodes", names=_sections(_NODES, "##"))
+    return fill_page("appendix/nodes", names=_sections(_NODES, "##"))
 
 
 def _topic_links(module: str, page: str) -> str:

@@ -7,7 +7,7 @@ import tempfile
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from splitbrain.experiments.views.reference.documents import DOCS
+from splitbrain.experiments.views.reference.markup import DOCS
 
 if TYPE_CHECKING:
     from playwright._impl._api_structures import Clip

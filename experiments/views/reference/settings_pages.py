@@ -37,7 +37,7 @@ def workload_settings_md() -> str:
     for name, kind in (("retry", Retry), ("phases", Phase)):
         parts += [f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), settings_table(_rows(kind))]
     parts += ["## Settings of Maelstrom's workloads", settings_table(_rows(ProgramWorkload))]
-    return fill_page("workload-settings", workloads=[*parts, *_sections(glossary.workloads())])
+    return fill_page("appendix/workload-settings", workloads=[*parts, *_sections(glossary.workloads())])
 
 
 def system_settings_md() -> str:
@@ -45,11 +45,12 @@ def system_settings_md() -> str:
     with_mutants = code_list(term.name for term in glossary.systems() if "mutant" in (row.key for row in term.rows()))
     parts = [
         "The key `mutant` runs a version with a known mistake, to see whether checkers find it. It takes "
-        f"[a mutant's name](mutants.md) or `path/to/file.py:ClassName`. These systems have it: {with_mutants}."
+        "a name from `splitbrain list mutants`, or `path/to/file.py:ClassName`. "
+        f"These systems have it: {with_mutants}."
     ]
     for title, kind in reversed(SHARED.items()):
         parts += [f"## {title}", settings_table(_rows(kind))]
-    return fill_page("system-settings", systems=[*parts, *_sections(glossary.systems())])
+    return fill_page("appendix/system-settings", systems=[*parts, *_sections(glossary.systems())])
 
 
 def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
