@@ -115,6 +115,7 @@ $(TOOLS): $(VENV) setup.cfg constraints.txt $(wildcard $(LINT)/package*.json) | 
 # has left, or if another goal may install at the same time. No run waits for the stepper, which none of them needs.
 # The runs on Ray are in real time, so nothing goes on beside them. On a busy machine they may still be unable to check
 # their times, and exit 1. Their output says so, and the demo goes on.
+OBJECTIVE = expect=[availability >= 75%, stale_reads_share < 1%]
 INSTALLS_FIRST = $(strip $(wildcard .venv/.*.begun) $(word 2,$(MAKECMDGOALS)))
 demo: $(if $(INSTALLS_FIRST),$(INSTALLED),$(FIRST_PACKAGES)) ## Raft and Dynamo over three regions, on the simulator and on Ray
 	@echo splitbrain run raft-vs-dynamo
@@ -126,9 +127,13 @@ demo: $(if $(INSTALLS_FIRST),$(INSTALLED),$(FIRST_PACKAGES)) ## Raft and Dynamo 
 		{ $(BIN)/splitbrain show @last-group; false; }
 	@echo splitbrain report @last-group~1
 	@$(BIN)/splitbrain report @last-group~1
-	@echo "for the command splitbrain, run: source $(BIN)/activate"
 	@echo splitbrain compare @last-group~1 @last-group
 	@$(BIN)/splitbrain compare @last-group~1 @last-group
+	@echo "splitbrain run raft-vs-dynamo --set '$(OBJECTIVE)'"
+	@$(BIN)/splitbrain run raft-vs-dynamo --set '$(OBJECTIVE)' --quiet || [ $$? = 1 ]
+	@echo
+	@echo "That command exits with 1, because it rejects a design."
+	@echo "To get the splitbrain command, run: source $(BIN)/activate"
 
 lint: $(LINTS) clang-tidy ## linters and formats of Python, JavaScript and C, import contracts, types
 

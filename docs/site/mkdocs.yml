@@ -4,7 +4,6 @@ site_name: splitbrain
 docs_dir: ..
 site_dir: ../../build/site
 exclude_docs: /site/
-not_in_nav: /internals/decisions.md
 strict: true
 validation:
   omitted_files: warn
@@ -37,14 +36,14 @@ markdown_extensions:
 
 nav:
   - Overview: index.md
-  - Main uses:
-      - guides/ray-cluster.md
-      - start/schedules.md
-      - guides/compare.md
   - Start:
       - start/install.md
       - start/tutorial.md
       - start/results.md
+      - start/schedules.md
+      - guides/compare.md
+      - guides/ray-cluster.md
+  - Your own system:
       - start/protocol.md
       - start/application.md
       - start/real-server.md
@@ -55,17 +54,16 @@ nav:
           - guides/clients.md
           - guides/data-loss.md
           - guides/prometheus.md
+          - guides/planning.md
           - guides/claims.md
       - Check and find bugs:
           - guides/checking.md
           - guides/hunt.md
-          - guides/debugger.md
       - Write code:
           - guides/own-code.md
           - guides/services.md
           - guides/programs.md
           - guides/python.md
-          - guides/pytest.md
       - Test real servers:
           - guides/real-servers.md
           - guides/virtual-servers.md
@@ -87,30 +85,23 @@ nav:
       - reference/faults.md
       - reference/checkers.md
       - reference/metrics.md
-      - reference/experiments.md
       - reference/api.md
       - reference/tables.md
       - reference/formats.md
       - reference/limits.md
-      - Rules and corner cases:
+      - Exact rules:
           - reference/results.md
           - reference/own-code.md
           - reference/clients.md
           - reference/searches.md
           - reference/servers.md
-          - reference/comparisons.md
-          - reference/systems.md
           - reference/operation.md
           - reference/reports.md
-          - reference/planning.md
-          - reference/teaching.md
       - Appendix:
           - reference/appendix/system-settings.md
           - reference/appendix/workload-settings.md
           - reference/appendix/nodes.md
-          - reference/appendix/mutants.md
-          - reference/appendix/adversaries.md
   - Internals:
       - internals/architecture.md
-      - internals/protocols.md
+      - internals/decisions.md
       - internals/speed.md

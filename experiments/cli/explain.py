@@ -1,6 +1,8 @@
 """`splitbrain explain`: what a term means, from the code's own docstrings."""
 
+import os
 import re
+import shlex
 from collections.abc import Sequence
 from itertools import islice
 from pathlib import Path
@@ -9,6 +11,8 @@ from typing import Any
 import click
 from rich.console import Console
 
+from splitbrain.experiments.cli.built_in_names import terms_of
+from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file, names_of_experiments
 from splitbrain.experiments.define.spec.hints.samples import sample_step
 from splitbrain.experiments.define.spec.hints.values import flow
 from splitbrain.experiments.define.spec.messages import SIMILAR_SYSTEMS
@@ -26,24 +30,61 @@ MOST_SHOWN = 3  # experiments that use a name
 
 @click.command
 @click.argument("term", metavar="TERM", nargs=-1, required=True, callback=lambda _, __, words: " ".join(words))
+@click.option(
+    "--for",
+    "applying_to",
+    metavar="NAME",
+    help="Show only the meanings that apply to this system, built-in experiment or file.",
+)
 @answering
-def explain(term: str) -> Answer:
-    """Explain a word: a fault, a system, a checker, a metric, a column of a table, a key of the file, ...
+def explain(term: str, applying_to: str | None = None) -> Answer:
+    """Explain a fault, a system, a checker, a metric, a key of the file, or a word in the output.
+
+    For a built-in experiment or a file, list the systems, workloads, faults and checkers that it uses.
 
     \b
     splitbrain explain partition
     splitbrain explain latency_p99_ms
-    splitbrain explain availability
-    splitbrain explain linearizable
-    splitbrain explain no answers
+    splitbrain explain total outage
+    splitbrain explain raft-vs-dynamo
+    splitbrain explain timeout --for dynamo
     """
-    term = WORKLOAD_ALIASES.get(term, term)
-    entries = explained(term) or column_titles.find(term)
+    entries, term = _entries_of(WORKLOAD_ALIASES.get(term, term))
+    if applying_to is not None:
+        entries = _applying_to(applying_to, entries, term)
+    parts = _parts_of_experiment(entries)
+    is_title = entries[0].kind == "metric"  # files name a metric by its identifier
+    users = catalogue_uses.shown_by(entries[0].name if is_title else term)
+    shown_by = list(islice(users, None if is_json_output() else MOST_SHOWN))
+
+    def view(out: Console) -> None:
+        for index, entry in enumerate(entries):
+            out.print(f"{entry.name} ({entry.kind})", style="bold")
+            out.print()
+            _print_text(out, entry.paragraph)
+            if entry.kind == "fault":
+                out.print(f"\nchaos:\n  - {flow(sample_step(entry.name))}", soft_wrap=True, markup=False)
+            _print_settings(out, entry, entries[:index])
+            if entry.kind == "experiment":
+                _print_parts(out, parts, entry.name)
+            out.print()
+        for path in shown_by:
+            out.print(f"example: splitbrain run {Path(path).stem}", soft_wrap=True)
+
+    uses = {"uses": [{"kind": part.kind, "name": part.name, "line": part.line} for part in parts]} if parts else {}
+    return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by, **uses}, view)
+
+
+def _entries_of(term: str) -> tuple[list[glossary.Term], str]:
+    """The entries of a term, and its spelling in them. Raises BadRequest if it has none."""
+    entries = explained(term) or column_titles.find(term) or _of_file(term)
     if not entries and "." in term:  # a path, as --set takes it
         entries = glossary.find(term.rpartition(".")[2])
     if not entries:
         entries = next(filter(None, map(column_titles.find, glossary.inflections(term))), [])
         term = entries[0].name if entries else term
+    if not entries:
+        entries = [adversary for adversary in terms_of("adversaries") if adversary.name == term]
     if not entries:
         near = comes_near(term, [*glossary.names(), *COLUMNS])
         advice = f"did you mean {' or '.join(near)}?"
@@ -54,25 +95,45 @@ def explain(term: str) -> Answer:
         if term.startswith("@"):
             advice = f"`splitbrain show {term}` shows a run"
         raise BadRequest(f"nothing is called {term!r}; {advice}")
+    return entries, term
 
-    is_title = entries[0].kind == "metric"  # files name a metric by its identifier
-    shown_by = list(
-        islice(catalogue_uses.shown_by(entries[0].name if is_title else term), None if is_json_output() else MOST_SHOWN)
-    )
 
-    def view(out: Console) -> None:
-        for index, entry in enumerate(entries):
-            out.print(f"{entry.name} ({entry.kind})", style="bold")
-            out.print()
-            _print_text(out, entry.paragraph)
-            if entry.kind == "fault":
-                out.print(f"\nchaos:\n  - {flow(sample_step(entry.name))}", soft_wrap=True, markup=False)
-            _print_settings(out, entry, entries[:index])
-            out.print()
-        for path in shown_by:
-            out.print(f"example: splitbrain run {Path(path).stem}", soft_wrap=True)
+def _of_file(name: str) -> list[glossary.Term]:
+    """The entry of a user's experiment file; none if there is no such file."""
+    path = experiment_file(Path(name))
+    if path.suffix not in (".yaml", ".yml") or not os.path.isfile(path):
+        return []
+    usage = f"Run it: splitbrain run {shlex.quote(name)}"
+    return [glossary.Term("experiment", name, usage, usage)]
 
-    return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by}, view)
+
+def _applying_to(name: str, entries: Sequence[glossary.Term], term: str) -> list[glossary.Term]:
+    """The entries that apply to a system or an experiment. Raises BadRequest if none does."""
+    from splitbrain.experiments.views.reference.scope import scope_of  # lazy: it imports the validator
+
+    if applying := scope_of(name).narrow(entries):
+        return applying
+    raise BadRequest(f"{term} does not apply to {name}; leave out --for to see where it does")
+
+
+def _parts_of_experiment(entries: Sequence[glossary.Term]) -> list[glossary.Term]:
+    """What the experiment among these entries uses; nothing if there is no experiment."""
+    for entry in entries:
+        if entry.kind == "experiment":
+            from splitbrain.experiments.views.reference.scope import parts_of  # lazy: it imports the validator
+
+            is_built_in = entry.name in names_of_experiments()
+            return parts_of(CATALOG / f"{entry.name}.yaml" if is_built_in else experiment_file(Path(entry.name)))
+    return []
+
+
+def _print_parts(out: Console, parts: Sequence[glossary.Term], experiment: str) -> None:
+    table = plain_table("name", "kind", "what it is")
+    for part in parts:
+        table.add_row(part.name, part.kind, part.line)
+    out.print()
+    out.print(table)
+    out.print(f"\nIts metrics: splitbrain list metrics {shlex.quote(experiment)}", soft_wrap=True, markup=False)
 
 
 def _print_settings(out: Console, entry: glossary.Term, earlier: Sequence[glossary.Term]) -> None:

@@ -36,6 +36,7 @@ WHAT = (
     "metrics",
     "profiles",
     "mutants",
+    "adversaries",
     "targets",
     "conditions",
     "mixes",
@@ -49,7 +50,7 @@ WHAT = (
 
 @click.command("list")
 @click.argument("what", type=click.Choice(WHAT), default="runs", metavar="[WHAT]")
-@click.argument("topic", required=False)
+@click.argument("topic", required=False, metavar="[TOPIC|NAME]")
 @filter_options
 @sort_option
 @click.option("--limit", type=WholeNumber(1), help="Show the first N. By default a terminal shows one screen of them.")
@@ -61,11 +62,14 @@ def list_runs(
     """List the runs of the store, newest first, or the names that a file can use.
 
     WHAT is one of runs, groups, experiments, claims, systems, products, faults, targets, conditions, mixes, workloads,
-    checkers, models, anomalies, metrics, profiles, mutants, scenarios, terms, keys. A group is the runs of one command,
-    and its line says what changed since the previous group of its experiment.
-    A run is named by the settings, faults or code in which it differs from the store's other runs of its experiment.
-    The result of a run that is not ok names a check or an expectation that did not pass, and counts the others.
-    Experiments and systems are listed by topic; with a TOPIC, those of that topic are described.
+    checkers, models, anomalies, metrics, profiles, mutants, adversaries, scenarios, terms, keys.
+
+    A run is labelled with the settings, faults or code in which it differs from the other runs of its experiment. If it
+    is not ok, its line names a check or an expectation that failed. A group is the runs of one command, and its line
+    says what changed since the previous group of its experiment.
+
+    Experiments and systems are listed by topic; give a TOPIC to see the descriptions. After `metrics`, give the NAME of
+    a system, a built-in experiment or a file to see only the metrics that apply to it.
 
     \b
     splitbrain list --not-ok
@@ -75,14 +79,15 @@ def list_runs(
     splitbrain list groups
     splitbrain list faults
     splitbrain list experiments quorums
+    splitbrain list metrics raft
     """
     filters = filter_in(wanted)
-    if topic is not None and what not in BY_TOPIC:
-        raise BadRequest(f"{topic}: only {' and '.join(BY_TOPIC)} have topics; write `splitbrain list {what}`")
+    if topic is not None and what not in (*BY_TOPIC, "metrics"):
+        raise BadRequest(f"{topic}: only experiments, systems and metrics take a name; write `splitbrain list {what}`")
     if what not in ("runs", "groups"):
         if filters != RunFilter() or sort or limit:
             raise BadRequest(f"filters, --sort and --limit are for runs; `splitbrain list {what}` takes none")
-        return by_topic(what, topic) if what in BY_TOPIC else _list_builtins(what)
+        return by_topic(what, topic) if what in BY_TOPIC else _list_builtins(what, topic)
     all_entries = entries(store)
     problems = [entry.problem for entry in all_entries if entry.state == "unreadable"]
     for problem in problems:
@@ -119,12 +124,11 @@ def list_runs(
     return Answer({what: [row(store, entry) for entry in matches], **left_out}, view)
 
 
-def _list_builtins(what: str) -> Answer:
+def _list_builtins(what: str, applying_to: str | None) -> Answer:
     """List the built-in names of one kind, each with a one-line description."""
-    from splitbrain.experiments.tools.learn.claims.terms import claims
-    from splitbrain.experiments.views.reference import glossary
+    from splitbrain.experiments.cli.built_in_names import terms_of  # lazy: listing runs needs none of them
 
-    terms = list({**glossary.LISTS, "claims": claims}[what]())
+    terms = terms_of(what, applying_to)
 
     def view(out: Console) -> None:
         table = plain_table(what, "what it is")
@@ -133,6 +137,8 @@ def _list_builtins(what: str) -> Answer:
         out.print(table)
         out.print()
         out.print("more on each: splitbrain explain NAME")
+        if what == "metrics" and applying_to is None:
+            out.print("only those of one system or experiment: splitbrain list metrics raft")
 
     return Answer({what: [{"name": term.name, "line": term.line} for term in terms]}, view)
 

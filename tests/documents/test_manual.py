@@ -15,7 +15,7 @@ SOURCES = ("actors", "benchmarks", "chaos", "cluster", "experiments", "tests/doc
 
 def test_every_page_is_in_the_navigation_once():
     config = yaml.safe_load((DOCS / "site/mkdocs.yml").read_text())
-    navigation = [config["nav"], config["not_in_nav"].removeprefix("/")]
+    navigation = config["nav"]
     assert sorted(re.findall(r"[\w/.-]+\.md", str(navigation))) == sorted(str(page.relative_to(DOCS)) for page in PAGES)
 
 

@@ -1,32 +1,33 @@
-"""What the README says of its picture holds in the picture's experiment."""
+"""The README shows the experiment that `make demo` runs, and what it says of the picture holds in that experiment."""
 
-import pytest
+import re
+
+import yaml
 from support.command import ROOT, splitbrain
 
-from splitbrain.experiments.results.opening import find_runs
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.views.reference.samples import blocks_of
+
+README = (ROOT / "README.md").read_text()
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(
-    ("scenario", "raft_fails_s", "dynamo_fails_s", "is_cut"),
-    [
-        ("us-down", 3, 2, False),
-        ("eu-down", 0, 2, False),
-        ("two-down", 10, 4, False),
-        ("eu-cut-off", 10, 0, True),
-        ("all-cut-off", 10, 0, True),
-        ("one-way", 3, 0, True),
-        ("slow-network", 0, 0, False),
-        ("clock-jump", 0, 0, False),
-    ],
-)
-def test_who_fails_and_who_is_stale(scenario, raft_fails_s, dynamo_fails_s, is_cut, tmp_path):
-    assert (
-        splitbrain("run", ROOT / "docs/pictures/failures.yaml", "--scenario", scenario, "--store", tmp_path).code == 0
-    )
-    harms = {run.plan.variant: run.summary.impact.harms for run in find_runs(tmp_path, "@last-group")}
-    for design, expected_s in (("raft", raft_fails_s), ("dynamo", dynamo_fails_s)):
-        failed_ms = max((harm.length_ms for harm in harms[design] if harm.kind == "failed"), default=0)
-        assert failed_ms / 1000 == pytest.approx(expected_s, rel=0.25)
-    assert all(harm.kind != "stale" for harm in harms["raft"])
-    assert any(harm.kind == "stale" and harm.share > 0.5 for harm in harms["dynamo"]) == is_cut
+def test_its_only_file_is_the_built_in_experiment():
+    (shown,) = (yaml.safe_load(block.text) for block in blocks_of(README) if block.language == "yaml")
+    built_in = yaml.safe_load((CATALOG / "raft-vs-dynamo.yaml").read_text())
+    del built_in["description"]
+    assert shown == built_in
+
+
+def test_the_demo_decides_on_its_objective():
+    (objective,) = re.findall(r"^OBJECTIVE = (.*)", (ROOT / "Makefile").read_text(), re.M)
+    assert f"splitbrain run raft-vs-dynamo --set '{objective}'" in README
+
+
+def test_while_europe_is_cut_off_raft_fails_its_requests_and_dynamo_returns_stale_reads(tmp_path):
+    claims = [
+        "raft.availability[region=eu-west-1,during=partition] < 10%",
+        "dynamo.availability[during=partition] == 100%",
+        "dynamo.stale_reads_share[during=partition] > 50%",
+    ]
+    said = splitbrain("run", "raft-vs-dynamo", "--set", "check=[]", "--set", f"expect={claims}", store=tmp_path)
+    assert said.code == 0, said.out + said.err

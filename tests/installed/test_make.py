@@ -43,10 +43,16 @@ def make(tmp_path):
 def test_the_demo_answers_first_and_installs_nothing_during_a_run(make):
     code, _, calls = make("demo")
     steps = ["numpy", "raft-vs-dynamo --quiet", "--requirement", "--editable", "--fabric ray", "report"]
-    steps.append("compare")
+    steps += ["compare", "expect="]
     assert (code, sorted(steps, key=calls.index)) == (0, steps)
     assert "stepper_build" not in calls
     assert "stepper_build" in make("install")[2]
+
+
+@pytest.mark.parametrize(("status", "passes"), [(1, True), (2, False)])
+def test_the_demo_passes_if_a_design_is_rejected_but_not_after_an_error(make, tmp_path, status, passes):
+    (tmp_path / ".venv/bin/splitbrain").write_text(MOCK.replace("exit 2", f"exit {status}"))
+    assert (make("demo", failing="expect=")[0] == 0) == passes
 
 
 def test_the_demo_imports_nothing_of_an_earlier_installation(make, tmp_path):

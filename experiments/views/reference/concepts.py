@@ -1,4 +1,8 @@
-"""The concepts that a newcomer meets, by topic: docs/reference/glossary.md, and a part of `splitbrain explain`."""
+"""The terms that the manual uses, by topic: docs/reference/glossary.md, and a part of `splitbrain explain`.
+
+Each word has one meaning. Words that a reader knows from the field, or needs for one command, are in
+`further_concepts.py`.
+"""
 
 CONCEPTS: dict[str, dict[str, str]] = {
     "Experiments and runs": {
@@ -7,210 +11,142 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "`splitbrain list experiments` shows the built-in ones."
         ),
         "run": (
-            "One execution of an experiment, with one variant and one seed. Its folder holds the plan, the record and "
-            "the verdicts."
+            "One execution of an experiment, with one design and one seed. Its folder holds the plan, the history and "
+            "the results."
         ),
-        "group": (
-            "All runs that one command started together; `@last-group` names the latest. A group of users is the "
-            "clients of one region and workload that call one function."
+        "group": "All runs that one command started together. `@last-group` names the latest group.",
+        "design": (
+            "A system with its settings, such as Raft with five servers. Each variant, each combination of a matrix "
+            "or sweep, and each set of runs in a comparison is a design."
         ),
-        "design": "A variant at one point of the matrix: a column in the table of periods or of harms.",
-        "scenario": (
-            "What happens to each design: a named schedule, or overrides, under `scenarios`. Screens call a scenario "
-            "with faults a failure."
-        ),
-        "place": "Where a scenario's fault is injected, such as the leader, a region or a link.",
-        "harm": (
-            "One way in which some users fared worse than without a fault: a failed check, lost writes, or failed, "
-            "stale or slow requests."
-        ),
-        "period": (
-            "The time from one beginning or end of a fault, or change of load, until the next. A screen of one or two "
-            "designs says what was counted in each."
-        ),
-        "marks": "In the JSON of scenarios: a cell's kinds of harm other than downtime, such as lost writes.",
-        "what-changed": "In `list groups`: how a group differs from the previous group of its experiment.",
         "variant": (
-            "A named version of an experiment that changes some of its settings, under `variants`. All variants run "
-            "with the same seeds."
+            "A named design under `variants`, which changes some settings of the experiment. All variants run with "
+            "the same seeds."
         ),
+        "scenario": (
+            "A named schedule or change of settings under `scenarios`, such as the crash of one server. Every design "
+            "runs once under each scenario."
+        ),
+        "sweep": "The runs of one experiment for every combination of some settings, started by `splitbrain sweep`.",
         "seed": (
-            "The number from which everything random in a run is drawn. On the simulator the same file and seed give "
-            "the same run, bit for bit."
+            "The number from which everything random in a run is drawn. On the simulator, the same file and seed give "
+            "exactly the same run."
         ),
-        "plan": (
-            "The settings of one run with every default filled in. It is stored as plan.json, and can be run again."
-        ),
-        "digest": "A hash of everything that happened in a simulated run. Two runs with the same digest were the same.",
-        "store": "The folder that holds the runs: `runs` by default. Commands take another from `--store` or "
-        "SPLITBRAIN_STORE; Python functions such as `run` and `simulate` only from their argument `store`.",
-        "tag": "A name that you give to runs, to find them again: `splitbrain tag RUN NAME`.",
-        "sweep": "Runs of one experiment over a grid of settings and seeds, started by `splitbrain sweep`.",
-        "side": "One of the sets of runs in a comparison, such as those of a variant, a group or a tag.",
-        "baseline": (
-            "In a comparison, the side that all others are compared with: the first, unless `--baseline` is given."
+        "plan": "The settings of one run with every default filled in. It is stored as plan.json and can be run again.",
+        "digest": "A hash of everything that happened in a simulated run. Two runs with the same digest are identical.",
+        "store": (
+            "The folder that holds the runs, `runs` by default. Commands take another from `--store` or "
+            "SPLITBRAIN_STORE; Python functions such as `run` take it only from their argument `store`."
         ),
     },
     "The cluster": {
-        "fabric": "Where a run executes: `sim`, the simulator with virtual time, or `ray`, real processes and sockets.",
-        "sim": ("The simulator: one loop runs all nodes, in virtual time. The same file and seed give the same run."),
-        "ray": "The fabric of real processes, with real sockets, disks and time. Choose it with `--fabric ray`.",
-        "node": "A server (n1, n2, ...) or a pool of clients (c1, ...), with its own clock, disk and network links.",
-        "region": "A location of servers and clients. The latency profile says how long messages take between two.",
-        "host": "The process that nodes live in, on Ray. With a density above 1 several nodes share one.",
+        "fabric": (
+            "What executes a run: `sim`, the deterministic simulator, or `ray`, which uses real processes, sockets "
+            "and time. `--fabric` chooses it."
+        ),
+        "virtual-time": "The simulator's clock. It jumps to the next event, so waiting costs no real time.",
+        "node": "A server (n1, n2, ...) or a client node (c1, c2, ...), with its own clock, disk and network links.",
         "system": "The code that the servers run: a built-in one such as raft or dynamo, or one of your own.",
-        "service": "One of several systems of a file that call one another, by its name under `services`.",
-        "actor": "The state machine on one node. It reacts to messages and timers, one at a time, in its handlers.",
+        "service": "One of several systems in an experiment that call one another. They are named under `services`.",
+        "actor": "The state machine on one node. Its handlers react to messages and timers, one at a time.",
         "event": "A record that a node emits for checkers and metrics, such as a change of role. No node receives it.",
-        "incarnation": "The number of times that a server has restarted: 0 until its first crash.",
         "program": "A node in any language that speaks Maelstrom's protocol. Its servers are called n0, n1, ...",
         "real-server": (
             "An unmodified server such as etcd, whose packets pass through the emulated network. It runs on Ray, or "
             "with `clock: virtual` on the simulator."
         ),
-        "container": "The Linux namespaces of a real server, with its own address and folder. It is not a sandbox.",
-        "probe": "A call that asks a real server whether it is ready, and for its role. It is not in the history.",
-        "virtual-time": "The simulator's clock. It jumps to the next event, so waiting costs no real time.",
-        "stepper": "The process that runs a program or a real server in virtual time, one thread at a time.",
     },
     "Clients": {
-        "workload": "What the clients do: which operations they send, on which keys, and at what rate.",
+        "workload": "What the clients do: which requests they send, for which keys, and at what rate.",
         "operation": (
-            "One request of a client, such as a read or a write, from its call to its answer. It ends as ok, failed or "
-            "unknown."
+            "One request of a client, such as a read or a write, together with its response. Its outcome is ok, fail "
+            "or unknown."
         ),
-        "history": "All operations of a run, with the times of their calls and answers. Most checkers read only this.",
-        "process": "One client with one operation at a time. After an unknown outcome a new process replaces it.",
-        "open-loop": "Clients with a rate: operations arrive whatever the system does, as from many users.",
+        "history": "All operations of a run, with the times of their requests and responses.",
+        "client-group": (
+            "The clients of one region and workload that call one function, such as the readers in Europe. A "
+            "comparison evaluates each client group separately."
+        ),
+        "open-loop": "Clients with a `rate`. They send requests at that rate, even while the system does not respond.",
         "closed-loop": (
-            "Clients without a rate: each waits for its answer before it sends the next request. In an outage they "
-            "send less, so their availability is the share of the time in which they were served."
+            "Clients without a `rate`. Each waits for a response before it sends its next request. They send little "
+            "in an outage, so their availability is measured in time rather than in requests."
         ),
     },
     "Faults and schedules": {
         "fault": "A failure that is injected on purpose, such as a crash, a partition or a slow disk.",
-        "schedule": "The steps under `chaos`: which faults are injected, when, and for how long.",
-        "step": (
-            "One entry of a schedule: a fault with its start and its end. In a replay: one call of a node's handler."
+        "schedule": "The steps under `chaos`, which say which faults are injected, when, and for how long.",
+        "step": "One entry of a schedule, usually a fault with its start and its duration.",
+        "target": "The nodes that a fault affects: a name such as n1, a region, or a word such as leader or minority.",
+        "heal": "To end a fault. For example, a partition is removed, or a crashed server restarts.",
+        "fault-model": (
+            "The faults that a system claims to survive. Built-in random schedules, such as `chaos: standard`, stay "
+            "within it unless the file allows more."
         ),
-        "target": "The nodes that a fault hits: a name such as n1, a region, or a word such as leader or minority.",
-        "heal": "To end a fault, by its step's `for` or `until`: a partition is removed, a crashed server restarts.",
-        "mix": (
-            "A built-in schedule of random faults, such as `chaos: standard`. In a workload, the key `mix` gives each "
-            "function's share of the operations."
+        "final-reads": (
+            "Reads of every key after all faults are healed, which show whether writes were lost. A run makes them "
+            "if its file has `final`, or a check or an expectation about lost data."
         ),
-        "fault-model": "The faults that a system claims to survive. A mix stays within it unless the file allows more.",
-        "unsynced-write": "A write that no fsync has made durable yet. `power_loss` can lose it, and `kill` keeps it.",
-        "final-reads": "Reads of every key after all faults are healed, if a file asks about losses or has `final`.",
     },
     "Results": {
         "check": (
-            "A test of one guarantee, such as linearizability, on the record of a run. The code that makes it is a "
-            "checker, named under `check`."
+            "A test of one guarantee, such as linearizability, on a finished run. It passes, fails, or is unknown if "
+            "the run cannot decide it. Files and JSON say `valid` and `invalid` for the first two."
         ),
-        "verdict": (
-            "The result of a check: passed, failed, or unknown if the run can't decide it. Files and JSON say `valid` "
-            "and `invalid` for the first two."
+        "anomaly": "A named kind of violation that a check finds, such as a stale read or a lost update.",
+        "metric": "A value measured in a run, such as `latency_p99_ms`. `splitbrain list metrics` shows them all.",
+        "expectation": "A line under `expect`, such as `availability >= 95%`. A run that misses one is not ok.",
+        "period": (
+            "The time from one start or end of a fault, or one change of load, until the next. The output of a run "
+            "describes each period."
         ),
-        "answered": (
-            "A request is answered if it gets a valid reply before its timeout, even a failed compare-and-set. The "
-            "metric `availability` is the share of such requests."
+        "timeline": "A chart that shows when requests failed, or were refused, stale or slow.",
+        "failed": (
+            "A request has failed if it got no valid response, for example after a timeout. It may still have taken "
+            "effect. The metric `failed` counts these requests."
         ),
-        "served": "A request is served if it is answered at most `late_margin` (1 s by default) later than usual.",
+        "outage": (
+            "A time in which some clients got no response at all. The total outage is the metric `no_answers_ms`, "
+            "and the longest outage is `longest_outage_ms`."
+        ),
         "downtime": (
-            "How long the worst-hit group of users was not served, weighted by the share of its requests. If a third "
-            "of them fail for 9 s, `downtime_ms` is 3 s."
+            "Time weighted by the fraction of requests that failed or were too late, for the clients that were "
+            "affected most. If a third of their requests fail for 9 s, `downtime_ms` is 3 s."
         ),
         "latency": (
-            "The time until a request is answered. Metrics such as `latency_p99_ms` leave unanswered requests out. "
-            "Upper limits on percentiles, charts and comparisons of users count them as the slowest."
+            "The time from when a request was scheduled until its response. Metrics such as `latency_p99_ms` leave out "
+            "failed requests; an upper limit on a percentile counts them as the slowest."
         ),
-        "wait": "Latency, in JSON keys such as `wait_ms`.",
-        "strip": "A small chart of when some users' requests failed, or were refused, stale or slow.",
-        "anomaly": "A named kind of violation, such as a stale read or a lost update.",
-        "invariant": "A condition on the state of nodes that their own code asserts after every handler.",
-        "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
-        "expectation": (
-            "A line under `expect`, such as availability >= 95%. It must hold in every run that it is about."
+        "error-budget": (
+            "The fraction of requests that an expectation allows to be bad. `availability >= 98%` has a budget of 2%."
+        ),
+    },
+    "Comparisons": {
+        "baseline": "The design that the others are compared with. It is the first, unless `--baseline` names another.",
+        "candidate": "A design that is compared with the baseline.",
+        "threshold": "The smallest change of a metric that a comparison counts as a regression or an improvement.",
+        "regression": (
+            "A check that only the candidate fails, or a metric in which it is worse than the baseline by more than "
+            "the threshold and more than chance explains."
+        ),
+        "improvement": "The opposite of a regression: a check or a metric in which the candidate is better.",
+        "verdict": "The conclusion of a comparison, such as better, worse, a trade-off, or undecided.",
+        "gate": (
+            "The decision of `compare --fail-on`, which sets the exit code. A gate passes, fails, or is undecided if "
+            "the runs cannot rule out a regression."
+        ),
+    },
+    "Searching for bugs": {
+        "hunt": "A search through seeds, schedules, interleavings and settings for a run in which a check fails.",
+        "adversary": (
+            "A part of a hunt that times its faults by what the system does, for example just after an election. "
+            "`splitbrain list adversaries` shows them."
+        ),
+        "finding": "The file in which a search saves a counterexample. `splitbrain replay` repeats the failing run.",
+        "mutant": (
+            "A built-in system with a deliberate bug, which tests whether checkers and hunts find real mistakes. "
+            "`splitbrain list mutants` shows them."
         ),
         "claim": "A statement about distributed systems, with an experiment that measures whether it is true.",
     },
-    "Searching for bugs": {
-        "hunt": "A search through seeds, fault schedules, orders and settings for a run in which a check fails.",
-        "adversary": "A part of a hunt that times its faults by what the system does, such as just after an election.",
-        "pattern": "A short sequence of faults, such as a failover, from which a hunt of real servers builds its runs.",
-        "theme": "A set of adversaries that a hunt uses together in one run.",
-        "calm": "The last phase of a hunt's run, in which no new fault starts, so that the system can recover.",
-        "order": (
-            "A run as a list of single steps: which message arrives next, which timer fires, who restarts. A hunt "
-            "draws orders, and `explore` tries all of them within bounds."
-        ),
-        "finding": "A failing run that a search has found, and the file in which it is saved.",
-        "counterexample": "An experiment file that reproduces a failure which a hunt has found.",
-        "shrinking": "Removing faults, operations and time from a counterexample for as long as it still fails.",
-        "story": "The steps that led to a failure, as `hunt` and `replay` print them.",
-        "mutant": "A system with a deliberate bug. Mutants show whether the checkers and the hunt find real mistakes.",
-        "mystery": "An exercise that shows how a mutant fails, and asks you to name its bug.",
-    },
-    "Replication": {
-        "quorum": (
-            "The number of servers that must answer before an operation counts. Any two majorities share a server, but "
-            "Dynamo's quorums need not: with R + W <= N, or with a sloppy quorum, a read can miss a write."
-        ),
-        "leader": (
-            "The server that currently decides for all. In Raft every write goes through it; when it falls silent, the "
-            "others elect a new one."
-        ),
-        "election": (
-            "The servers choose a leader by majority. It begins when a server has heard no leader for its election "
-            "time-out."
-        ),
-        "term": (
-            "A number that counts elections in Raft, at most one leader in each. A server that hears of a higher term "
-            "follows it, so that an old leader learns that it was replaced."
-        ),
-        "log": "The list of commands that a server has taken, in order. Servers with the same log hold the same data.",
-        "commit": (
-            "A command is committed once a majority has it on disk. From then on it is never lost, and the client may "
-            "get its acknowledgement."
-        ),
-        "lease": (
-            "For a short time a leader may assume that no other one leads, and answer reads alone. That is right only "
-            "while clocks run at about the same speed."
-        ),
-        "snapshot": (
-            "The data as of one position in the log, which replaces all commands before it. A server that is far "
-            "behind is sent a snapshot."
-        ),
-        "learner": (
-            "A server that receives the log but has no vote. New members begin as one, until they have caught up."
-        ),
-        "witness": (
-            "A server that votes but stores no data. It makes a majority possible where two sites hold the copies."
-        ),
-        "replica": (
-            "One of the servers that hold a copy of the same data. A store of the Dynamo kind keeps N of them for each "
-            "key."
-        ),
-        "preference-list": (
-            "The servers that should hold a key, nearest on the ring first. If some are down, others replace them."
-        ),
-        "hinted-handoff": (
-            "A server takes a write on behalf of one that is down, and hands it over when that one is back."
-        ),
-        "read-repair": (
-            "A read that finds old copies sends them the newest value. It keeps keys fresh that are read often."
-        ),
-        "anti-entropy": (
-            "Servers compare trees of hashes in the background, and exchange only what differs. It finds what no read "
-            "has repaired."
-        ),
-        "tombstone": "The mark of a delete. It must stay until every copy has seen it, or the old value comes back.",
-        "siblings": (
-            "Values of one key that were written at the same time, neither knowing of the other. The store keeps both, "
-            "and the next writer merges them."
-        ),
-        "gossip": "Each server repeatedly sends what it knows to a few others. News reaches all within a few rounds.",
-    },
 }
-"""Topic -> name -> at most two sentences. Names are written with dashes."""

@@ -47,7 +47,7 @@ def systems(only: Names = None) -> Iterator[Term]:
     for name in _among(SYSTEMS, only):
         kind = SYSTEMS[name]
         module = inspect.getmodule(kind)
-        term = _term("system", name, (module and module.__doc__) or kind.__doc__, kind.settings_type)
+        term = term_from_docstring("system", name, (module and module.__doc__) or kind.__doc__, kind.settings_type)
         pointers = [
             f"`{like_line(product)}` is the model of {product}; `splitbrain explain {product}` lists its settings."
             for product, system in SYSTEM_OF_PRODUCT.items()
@@ -79,7 +79,7 @@ def faults(only: Names = None) -> Iterator[Term]:
         text = inspect.cleandoc(FAULTS[name].__doc__ or "")
         if name in DIFFERENCES:
             text += f"\n\nOn a real server: {DIFFERENCES[name]}"
-        yield _term("fault", name, text, FAULTS[name])
+        yield term_from_docstring("fault", name, text, FAULTS[name])
 
 
 def workloads(only: Names = None) -> Iterator[Term]:
@@ -91,7 +91,9 @@ def workloads(only: Names = None) -> Iterator[Term]:
     for name in selected:
         kind, module = WORKLOADS[name], inspect.getmodule(WORKLOADS[name])
         has_own_module = modules[module] == 1  # then the module's docstring has more detail
-        yield _term("workload", name, (has_own_module and module and module.__doc__) or kind.__doc__, kind)
+        yield term_from_docstring(
+            "workload", name, (has_own_module and module and module.__doc__) or kind.__doc__, kind
+        )
 
 
 def checkers(only: Names = None) -> Iterator[Term]:
@@ -99,7 +101,7 @@ def checkers(only: Names = None) -> Iterator[Term]:
     from splitbrain.experiments.measure.checkers import CHECKERS
 
     for name in _among(CHECKERS, only):
-        yield _term("checker", name, CHECKERS[name].function.__doc__)
+        yield term_from_docstring("checker", name, CHECKERS[name].function.__doc__)
 
 
 def models(only: Names = None) -> Iterator[Term]:
@@ -107,7 +109,7 @@ def models(only: Names = None) -> Iterator[Term]:
     from splitbrain.experiments.measure.checkers.linearizable.models import MODELS
 
     for name in _among(MODELS, only):
-        term = _term("model", name, MODELS[name].__doc__)
+        term = term_from_docstring("model", name, MODELS[name].__doc__)
         use = f"Use it: check: [{{linearizable: {{model: {name}}}}}], or splitbrain check FILE --model {name}"
         yield term._replace(paragraph=f"{term.paragraph}\n\nFunctions: {model_functions(name)}.\n\n{use}")
 
@@ -134,13 +136,13 @@ def metrics(only: Names = None) -> Iterator[Term]:
         labels = f"; also by {', '.join(metric.labels)}" if metric.labels else ""
         better = f" {metric.better.capitalize()} is better." if metric.better else ""
         least = f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{metric.least:.1%}"
-        matters = f" A difference below {least} does not matter." if metric.least else ""
+        threshold = f" A comparison of this metric ignores a change below {least}." if metric.least else ""
         first, _, second = metric.formula.partition(". ")
         line, rest = f"{first} ({metric.unit}{labels})", f"{second}." if second else ""
         parts = [
-            f'Screens and pages call it "{title_of(name)}".{better}',
+            f'Output and reports call it "{title_of(name)}".{better}',
             f"{line}.",
-            f"{rest}{matters}".strip(),
+            f"{rest}{threshold}".strip(),
             metric.more,
         ]
         if query := whole_query(name):
@@ -175,6 +177,8 @@ def mutants(only: Names = None) -> Iterator[Term]:
             term, fact = _mutant_term(name, kinds[name]), FACTS[system][name]
             number = f"zoo {fact.number}" if fact.number is not None else "beside the zoo's list"
             details = f"Breaks: {fact.breaks}. Source: {fact.source} ({number})."
+            if not fact.hunted:
+                details += " No general hunt is known to find it."
             if name in NEEDS[system]:
                 details += f" Does nothing without {NEEDS[system][name].text}."
             summary = f"{system}: {mutant_summary(kinds[name])}"
@@ -185,7 +189,7 @@ def mutants(only: Names = None) -> Iterator[Term]:
 
 
 def _mutant_term(name: str, kind: type) -> Term:
-    return _term("mutant", name, re.sub(r"^Zoo \d+[^.]*\. ", "", kind.__doc__ or ""))
+    return term_from_docstring("mutant", name, re.sub(r"^Zoo \d+[^.]*\. ", "", kind.__doc__ or ""))
 
 
 def mutant_summary(kind: type) -> str:
@@ -231,8 +235,8 @@ def mixes(only: Names = None) -> Iterator[Term]:
 def scenarios(only: Names = None) -> Iterator[Term]:
     """The built-in files of scenarios, with their texts."""
     lines = {
-        "common": "The failures that most systems meet, each at every distinct place.",
-        "thorough": "The common failures, and six more that tell designs apart.",
+        "common": "The failures that most systems meet, each injected at every distinct target.",
+        "thorough": "The common failures, and six more in which designs often differ.",
     }
     for name in _among(tuple(lines), only):
         from splitbrain.experiments.define.spec.points import BUILT_IN
@@ -259,12 +263,16 @@ def terms(only: Names = None) -> Iterator[Term]:
         yield Term("term", name, TERMS[name], TERMS[name])
 
 
-def keys(only: Names = None) -> Iterator[Term]:
-    """The keys of an experiment file, each with its nested settings if it has any."""
+def keys(only: Names = None, *, without: Collection[str] = ()) -> Iterator[Term]:
+    """The keys of an experiment file, each with its nested settings if it has any.
+
+    Args:
+        without: the systems and workloads whose settings are left out.
+    """
     from splitbrain.experiments.views.reference.file_keys import explanations, key_names, nested_settings
     from splitbrain.experiments.views.reference.key_tables import model_rows
 
-    meanings = explanations() if _among(key_names(), only) else {}
+    meanings = explanations(without) if _among(key_names(), only) else {}
     nested = nested_settings() if meanings else {}
     for name in _among(meanings, only):
         term, kind = Term("key", name, *meanings[name]), nested.get(name)
@@ -383,7 +391,7 @@ def brief(row: SettingRow) -> SettingRow:
     return row._replace(what=f"settings of {row.key}", default="its defaults") if is_system else row
 
 
-def _term(kind: str, name: str, text: str | None, settings: type[Settings] | None = None) -> Term:
+def term_from_docstring(kind: str, name: str, text: str | None, settings: type[Settings] | None = None) -> Term:
     """Build a glossary entry from a docstring. Its first sentence becomes the one-line summary."""
     paragraph = re.split(r"\n\n(?:Args|Returns|Raises):", inspect.cleandoc(text or ""))[0]  # the rest is for callers
     sentence, stop, _ = " ".join(paragraph.split("\n\n")[0].split()).partition(". ")

@@ -44,7 +44,7 @@ def main() -> None:
 
 
 def _failures(browser: Browser, folder: Path) -> None:
-    """Take the README's picture: the table of harms of `failures.yaml`, about as wide as GitHub shows it."""
+    """Take a picture of the table of scenarios of `failures.yaml`, about as wide as GitHub shows it."""
     splitbrain(folder, "run", str(PICTURES / "failures.yaml"))
     splitbrain(folder, "report", "@last-group", "--out", str(folder / "failures.html"))
     page = browser.new_page(viewport={"width": 1000, "height": 1400}, device_scale_factor=2)
@@ -56,7 +56,7 @@ def _failures(browser: Browser, folder: Path) -> None:
 
 
 def report(browser: Browser, folder: Path) -> None:
-    """Take a picture of the strips and the map in the demo's report."""
+    """Take the README's picture: the timelines and the map in the demo's report."""
     splitbrain(folder, "run", "raft-vs-dynamo")
     splitbrain(folder, "report", "@last-group", "--out", str(folder / "page.html"))
     page = browser.new_page(viewport={"width": WIDTH, "height": 860}, device_scale_factor=2)
