@@ -1,4 +1,4 @@
-"""docs/systems/active-active.md and its reference do what they show, and name what there is."""
+"""docs/systems/active-active.md does what it shows, and names what there is."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ import splitbrain
 from splitbrain.actors.replicated_types import TYPES
 
 PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/active-active.md"
-TEXT = PAGE.read_text() + (PAGE.parents[1] / "reference/systems.md").read_text()
+TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:yaml|python)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 
 

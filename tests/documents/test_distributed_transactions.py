@@ -1,11 +1,11 @@
-"""The two-phase commit in docs/reference/systems.md does what the page says."""
+"""The two-phase commit in docs/systems/transactional-store.md does what the page says."""
 
 import re
 from pathlib import Path
 
 import splitbrain
 
-PAGE = Path(splitbrain.__file__).parents[1] / "docs/reference/systems.md"
+PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/transactional-store.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 

@@ -1,4 +1,4 @@
-"""The shop in docs/reference/systems.md does what the page says, and the built-in ledger passes its checks."""
+"""The shop in docs/systems/log.md does what the page says, and the built-in ledger passes its checks."""
 
 import re
 from pathlib import Path
@@ -10,7 +10,7 @@ import splitbrain
 from splitbrain.experiments.measure.recording.services import calls
 
 ROOT = Path(splitbrain.__file__).parents[1]
-TEXT = (ROOT / "docs/reference/systems.md").read_text().split("\n## The event store\n")[1].split("\n## ")[0]
+TEXT = (ROOT / "docs/systems/log.md").read_text().split("\n## The event store\n")[1].split("\n## ")[0]
 LEDGER = """
 name: tellers
 services: {ledger: {nodes: 2, ledger: {}}, events: {event-store: {}}, balances: {balances: {}}}

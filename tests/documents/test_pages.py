@@ -30,7 +30,6 @@ from splitbrain.experiments.views.reference.samples import blocks_of
 
 REFERENCE = ROOT / "docs/reference"
 PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if REFERENCE not in page.parents)]
-PAGES += [REFERENCE / "systems.md"]  # its examples are whole experiments
 NATS_TUTORIAL = ROOT / "docs/start/real-server.md"
 APPLICATION_TUTORIAL = ROOT / "docs/start/application.md"
 ON_RAY = {"guides/ray-cluster.md", "guides/real-servers.md"}

@@ -1,6 +1,7 @@
-"""The files that docs/internals/protocols.md names exist, and so do the experiments that the systems' pages name."""
+"""The code and tests that the protocols' docstrings name exist, and so do the experiments on the systems' pages."""
 
 import re
+from importlib import import_module
 
 import pytest
 from support.command import ROOT
@@ -10,13 +11,13 @@ from splitbrain.experiments.define.spec.catalogue import names_of_experiments
 
 @pytest.mark.parametrize("protocol", ["raft", "dynamo"])
 def test_the_code_and_the_tests_of_each_feature_exist(protocol):
-    page = (ROOT / "docs/internals/protocols.md").read_text()
-    section = page.split(f"\n## {protocol.title()}\n")[1].split("\n## ")[0]
-    names = re.findall(r"`(\w+\.py)`", section)
-    assert len(names) > 20
-    for name in names:
-        folder = "tests/actors" if name.startswith("test_") else "actors/protocols"
-        assert (ROOT / folder / protocol / name).exists()
+    text = import_module(f"splitbrain.actors.protocols.{protocol}").__doc__
+    files = re.findall(r"^(\w+/?)  .*  test_\w+$", text, flags=re.M)
+    assert len(files) > 10
+    for code in files:
+        assert (ROOT / "actors/protocols" / protocol / (code if code.endswith("/") else f"{code}.py")).exists()
+    for test in re.findall(r"(?<!/)\btest_\w+", text):
+        assert (ROOT / "tests/actors" / protocol / f"{test}.py").exists()
 
 
 @pytest.mark.parametrize("page", sorted(ROOT.glob("docs/systems/*.md")), ids=lambda page: page.stem)

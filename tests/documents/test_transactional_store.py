@@ -1,4 +1,4 @@
-"""docs/systems/transactional-store.md and its reference do what they show, and name what there is."""
+"""docs/systems/transactional-store.md does what it shows, and names what there is."""
 
 import re
 from pathlib import Path
@@ -11,7 +11,7 @@ from splitbrain.actors.services.transactions.steps import STEPS
 from splitbrain.actors.services.transactions.transactions import Transactions
 
 PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/transactional-store.md"
-TEXT = PAGE.read_text() + (PAGE.parents[1] / "reference/systems.md").read_text()
+TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 
 
