@@ -46,7 +46,7 @@ def test_its_workload_uses_its_setting_and_can_be_judged(folder: Path) -> None:
 
 
 def test_its_store_is_broken_by_the_class_that_the_page_for_teachers_has(folder: Path) -> None:
-    (text,) = re.findall(r"```python\n(.*?)```", (ROOT / "docs/reference/teaching.md").read_text(), re.DOTALL)
+    (text,) = re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/claims.md").read_text(), re.DOTALL)
     (folder / "wrong.py").write_text(text)
     file, wrong = folder / "store.yaml", {"system.mutant": f"{folder}/wrong.py:Forgetful"}
     run = splitbrain.run(file, variant="durable", sets=wrong, store=folder / "runs").runs[0]

@@ -1,11 +1,11 @@
-"""docs/reference/planning.md does what it shows."""
+"""docs/guides/planning.md does what it shows."""
 
 import re
 from pathlib import Path
 
 from support.command import splitbrain
 
-PAGE = Path(__file__).parents[2] / "docs/reference/planning.md"
+PAGE = Path(__file__).parents[2] / "docs/guides/planning.md"
 
 
 def test_its_run_confirms_its_sum(tmp_path):
