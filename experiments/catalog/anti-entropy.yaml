@@ -2,8 +2,8 @@
 # with a few hashes. Comparing every key finds the same keys, but sends many times as many bytes.
 name: anti-entropy
 description: >-
-  How do replicas agree again after a partition? Without repair (none), keys stay apart. Comparing every key (full) and
-  comparing Merkle trees (merkle) both work, but the trees send far fewer bytes.
+  How do replicas agree again after a partition? Without repair (none), replicas keep differing. Comparing every key
+  (full) and comparing Merkle trees (merkle) both work, but the trees send far fewer bytes.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo: {quorum: strict, read_repair: none, hinted_handoff: false, anti_entropy_every: 500ms, timeout: 500ms}

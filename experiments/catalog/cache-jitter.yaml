@@ -19,7 +19,7 @@ variants:
   jitter-20: {services.cache.cache.jitter: 20%}
   jitter-50: {services.cache.cache.jitter: 50%}
 claim:
-  - {id: C10, kind: beyond, says: "jitter spreads out the expiry of keys that were cached together", shown_by: "jitter-50: availability >= 99%", measures: "the share of reads that are answered, with lifetimes that vary by 50%"}
+  - {id: C10, kind: beyond, says: "jitter spreads out the expiry of keys that were cached together", shown_by: "jitter-50: availability >= 99%", measures: "the percentage of reads that are answered, with lifetimes that vary by 50%"}
 expect:
   - "jitter-50: availability >= 99%"
   - "jitter-50.in_flight_max[service=db] <= 0.5 * none.in_flight_max[service=db]"

@@ -1,7 +1,7 @@
 # Claim C10. A popular page expires from the cache, and every request queries the database until the page is cached again. These
 # queries share the database's cores, so the more there are, the later the first one finishes and refills the cache. Here that takes
 # longer than a web server waits (1 s), so the stampede does not end. The load, the query, the cores and that timeout are inputs: at
-# half the query time the herd does no harm. A query of 100 ms of CPU time models a page's joins and sums, and 16
+# half the query time the herd has no impact. A query of 100 ms of CPU time models a page's joins and sums, and 16
 # cores model a mid-sized server.
 name: cache-stampede
 description: >-

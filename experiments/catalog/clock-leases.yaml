@@ -3,8 +3,8 @@
 # once.
 name: clock-leases
 description: >-
-  What happens to a queue whose wall clock jumps forward? Messages are doubled, because their leases end early (lease),
-  or because it no longer recognizes a resent message (window). With a monotonic clock, none is doubled.
+  What happens to a queue whose wall clock jumps forward? Messages are duplicated, because their leases end early
+  (lease), or because it no longer recognizes a resent message (window). With a monotonic clock, none is duplicated.
 cluster: {density: 6} # on Ray, servers share processes
 services:
   shop: {forwarder: {timeout: 300ms}}

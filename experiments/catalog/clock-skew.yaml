@@ -49,7 +49,7 @@ claim:
     kind: beyond
     says: clients see no errors while last-writer-wins loses writes
     shown_by: "wall: availability >= 99%"
-    measures: share of requests answered
+    measures: percentage of requests answered
 expect:
   - "wall: writes_lost_to_older >= 1"
   - "wall: availability >= 99%"

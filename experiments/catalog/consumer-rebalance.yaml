@@ -4,7 +4,7 @@
 # takes twice that. The others get its partitions and start at its last commit, while it is only half way through the same records.
 name: consumer-rebalance
 description: >-
-  What stops a slow consumer's doubled messages? Smaller polls with more time (forwards) or batches prevent its
+  What stops a slow consumer's duplicate messages? Smaller polls with more time (forwards) or batches prevent its
   eviction, and unique-key makes the eviction harmless. Larger polls with less time (backwards) make it worse.
 services:
   shop: {sender: {timeout: 500ms}}

@@ -5,8 +5,8 @@
 #   splitbrain compare @last-group
 name: debug-and-compare
 description: >-
-  Which change slows a busy Raft down? More CPU time per message (slower) raises the median wait, and another election
-  timeout (unrelated) does not. The p99 is noisy; `splitbrain compare @last-group` tells change from noise.
+  Which change slows a busy Raft down? More CPU time per message (slower) raises the median latency, and another
+  election timeout (unrelated) does not. The p99 is noisy; `splitbrain compare @last-group` tells change from noise.
 cluster: {nodes: 3, latency: lan, cpu: {message: 1700us}}
 system:
   raft: {election_timeout: 300ms..600ms}

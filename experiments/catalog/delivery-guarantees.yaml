@@ -5,7 +5,7 @@
 name: delivery-guarantees
 description: >-
   What happens to messages when consumers crash? Committing before the work loses some (at-most-once), and committing
-  after it doubles some (at-least-once). With idempotency keys or transactions, each has exactly one effect.
+  after it duplicates some (at-least-once). With idempotency keys or transactions, each has exactly one effect.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {timeout: 500ms}}

@@ -83,6 +83,6 @@ expect:
   - "durable-dies: oversold <= 0"
   - "ten-rows: wrong_totals >= 1" # the two reads of a report see different moments
   - "steady-reports: wrong_totals <= 0"
-  # The latency of buyers who get an item. With 50 items, the median of all buyers is that of the answer "sold out".
+  # The latency of buyers who get an item. With 50 items, the median of all buyers is that of the response "sold out".
   - "ten-rows.sale_latency_p50_ms <= 0.5 * one-row.sale_latency_p50_ms"
   - "counter.sale_latency_p50_ms <= 0.5 * for-update.sale_latency_p50_ms"

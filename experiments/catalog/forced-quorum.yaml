@@ -1,8 +1,8 @@
-# Three of five servers are lost for good. An operator forces a quorum of the other two. The cluster answers again, but
+# Three of five servers are lost for good. An operator forces a quorum of the other two. The cluster responds again, but
 # entries that only the lost servers held are gone. The file shows that cost; it does not show that forcing is safe.
 name: forced-quorum
 description: >-
-  Three of five Raft servers are lost for good: should the other two go on alone? If forced, they answer again, but the
+  Three of five Raft servers are lost for good: should the other two go on alone? If forced, they respond again, but the
   acknowledged writes that they missed while cut off are lost; later writes hide most of these from the count. Otherwise
   (waiting) the cluster stays down.
 cluster: {nodes: 5, latency: lan}

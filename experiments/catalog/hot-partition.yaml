@@ -45,13 +45,13 @@ claim:
     says: salting spreads the load of a hot key
     metric: salt.availability
     at_least: 99%
-    measures: share of requests answered
+    measures: percentage of requests answered
     input: 90% of the requests are writes; salting does not help reads
   - id: C08
     says: splitting off a hot key to its own shard ends the overload
     metric: split.availability
     at_least: 99%
-    measures: share of requests answered
+    measures: percentage of requests answered
     input: one shard can serve the key alone
 expect:
   - "hot_keys_found == 1" # out of 1,000

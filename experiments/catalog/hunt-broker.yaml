@@ -1,5 +1,5 @@
 # What `splitbrain hunt` searches for a wrong log: brokers, their keeper, producers and consumers that restart at any time, and
-# messages that are late, lost or doubled. In the end each acknowledged message must have had one effect. One broker may lose
+# messages that are late, lost or duplicated. In the end each acknowledged message must have had one effect. One broker may lose
 # its disk: `min_in_sync: 2` survives no more at once.
 name: hunt-broker
 description: >-

@@ -1,5 +1,5 @@
 # What `splitbrain hunt` searches for a wrong event store, ledger or read model: servers restart at any time, clocks jump, queues are
-# full, and messages are late, lost or doubled. All reports of a balance agree, and in the end requests are answered again.
+# full, and messages are late, lost or duplicated. All reports of a balance agree, and in the end requests are answered again.
 name: hunt-event-store
 description: >-
   Can faults make an event store and its read model report balances that fit no single history (check: ledger)? No check

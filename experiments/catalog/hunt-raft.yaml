@@ -42,7 +42,7 @@ chaos:
     - {random: {between: 6s}, bit_rot: {nodes: random}}
     - {random: {between: 9s, heal: 3s}, partition: {bridge: random}, allow_empty: true}
     - {random: {between: 6s, heal: 3s}, partition: {between: [random, random]}, allow_empty: true}
-    - {random: {between: 6s, heal: 3s}, delay: {nodes: random, time: 60ms}} # so that answers outlive their election
+    - {random: {between: 6s, heal: 3s}, delay: {nodes: random, time: 60ms}} # so that responses outlive their election
     - {random: {between: 6s, heal: 3s}, reorder: {nodes: random, share: 30%, time: 60ms}}
     - {random: {between: 6s, heal: 3s}, duplicate: {nodes: random minority, share: 20%}}
     - {random: {between: 8s, heal: 3s}, loss: {nodes: random minority, share: 30%}}
@@ -107,7 +107,7 @@ variants:
         workload.register.timeout: [20s]
         workload.register.retry.attempts: [1] # or they would avoid a server that was slow once, for as long
       outside: []
-  far: # servers on several continents, whose queues overflow while requests are doubled and servers restart
+  far: # servers on several continents, whose queues overflow while requests are duplicated and servers restart
     workload.register.timeout: 2s
     duration: 24s
     chaos:
@@ -140,7 +140,7 @@ variants:
         system.raft.pre_vote: [false, false, true]
         system.raft.heartbeat: [20ms, null]
       outside: []
-  restarts: # a follower asks its leader for each read, and is back from a restart before the answer
+  restarts: # a follower asks its leader for each read, and is back from a restart before the response
     chaos:
       - {random: {between: 1s}, restart: {nodes: random, down: 10ms}}
       - {random: {between: 2s, heal: 1s}, delay: {nodes: random, time: 60ms}}
@@ -187,7 +187,7 @@ variants:
       themes: [reorganise + keep_away, replace_unseen, replace_unseen, recruit_dead]
       vary: {cluster.nodes: [4, 5], system.raft.voters: [3]}
       outside: [{crash: {nodes: leader}}, {crash: {nodes: random}}]
-  hasty: # an operator who waits for no answer; `remove_node` and `add_node` repeat their commands; power fails meanwhile
+  hasty: # an operator who waits for no response; `remove_node` and `add_node` repeat their commands; power fails meanwhile
     chaos:
       - {random: {between: 1s}, remove_node: {nodes: leader}, max_affected: all, allow_empty: true}
       - {random: {between: 1s}, remove_node: {nodes: random}, max_affected: all}

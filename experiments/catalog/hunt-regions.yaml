@@ -1,5 +1,5 @@
 # What `splitbrain hunt` searches for a wrong store in several regions: servers, resolvers and the directory restart at any
-# time, clocks jump, regions are cut off, and messages are late, lost or doubled, and queues are full. In the end each cart
+# time, clocks jump, regions are cut off, and messages are late, lost or duplicated, and queues are full. In the end each cart
 # has what was added, and requests are answered again.
 name: hunt-regions
 description: >-

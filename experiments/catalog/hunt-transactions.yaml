@@ -1,4 +1,4 @@
-# What `splitbrain hunt` searches for wrong transactional stores. Each variant is judged by the level that it promises.
+# What `splitbrain hunt` searches for wrong transactional stores. Each variant is checked at the level that it promises.
 name: hunt-transactions
 description: >-
   Can faults make a transactional store break its isolation level (checks: serializable and the other levels)? No check
@@ -39,7 +39,7 @@ variants:
     workload.predicate.retry.attempts: 1
     chaos: [{random: {between: 1s, heal: 1s}, slow_fsync: {nodes: n1, time: 20ms}}]
     check: [{liveness: {within: 1s}}]
-  restarts: # an answer is lost, and the server is back from a restart before the client asks again
+  restarts: # a response is lost, and the server is back from a restart before the client asks again
     system.transactions.level: two-phase-locking
     chaos:
       - {random: {between: 300ms}, restart: {nodes: n1, down: 10ms}, max_affected: all}

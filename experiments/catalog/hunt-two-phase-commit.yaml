@@ -1,5 +1,5 @@
 # What `splitbrain hunt` searches for wrong coordinators and participants. Customers are few, so that their transfers meet. Servers
-# are back before anybody misses them, messages are late, lost or doubled, and clients ask again. After the last fault
+# are back before anybody misses them, messages are late, lost or duplicated, and clients ask again. After the last fault
 # every service must answer again.
 name: hunt-two-phase-commit
 description: >-

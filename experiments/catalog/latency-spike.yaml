@@ -35,5 +35,5 @@ variants:
           - {name: traffic-surge, surge: {factor: 5}}
 expect:
   - "calm: latency_p99_ms <= 50ms"
-  # The weakest causes give a p99 of 30 to 40 ms, and chance moves that of a calm run up to 27 ms.
+  # The weakest causes give a p99 of 30 to 40 ms, and chance moves that of a run without faults up to 27 ms.
   - "spike.latency_p99_ms >= 1.5 * calm.latency_p99_ms in 80% of runs"

@@ -33,7 +33,7 @@ claim:
     headline: true
     says: one network card cannot carry all responses
     shown_by: "one-balancer: availability[workload=pages] <= 10%"
-    measures: the share of page requests that are answered in time through a single balancer
+    measures: the percentage of page requests that are answered in time through a single balancer
     input: about 4.6 Mbit/s of pages for a card of 1 Mbit/s; at full scale it is 80 Gbit/s
   - id: C18
     headline: true

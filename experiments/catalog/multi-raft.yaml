@@ -3,7 +3,7 @@
 name: multi-raft
 description: >-
   Do more Raft groups on the same nine servers give more throughput? Yes, because each group has its own leader. The
-  gain levels off at about one group per server.
+  improvement levels off at about one group per server.
 cluster: {nodes: 9, latency: lan, cpu: {message: 1ms, byte: 2us}, bandwidth: 10MB/s}
 system:
   multi-raft: {groups: 1, election_timeout: 2s..4s, batch: 16} # well above what a saturated leader needs for a heartbeat

@@ -4,7 +4,7 @@
 name: outbox
 description: >-
   How does each order get exactly one event while services crash? With an outbox and an inbox (polling-relay,
-  log-relay). Otherwise events are doubled (no-inbox), lost (call-after), or phantoms without an order (call-before).
+  log-relay). Otherwise events are duplicated (no-inbox), lost (call-after), or phantoms without an order (call-before).
 services:
   orders: {outbox: {to: events, publish: polling, timeout: 50ms}}
   events: {inbox: {}}

@@ -5,7 +5,7 @@
 name: overload-cures
 description: >-
   What shortens a database's downtime in a 4 s overload? Dropping some work does: compare the row "none" with the next
-  eight. A 0.5 s overload (short) does lasting harm only if clients retry without a budget (short-retries).
+  eight. A 0.5 s overload (short) has a lasting impact only if clients retry without a budget (short-retries).
 cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 4, web: {}}

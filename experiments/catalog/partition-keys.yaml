@@ -41,24 +41,24 @@ claim:
     metric: ring.keys_moved_share
     figure: 17%
     within: 50%
-    measures: share of the keys that moved
+    measures: percentage of the keys that moved
     input: a sixth node joins, so 1/n is 17%
   - id: C07
     headline: true
     says: adding a node moves most of the keys with modulo
     metric: modulo.keys_moved_share
     at_least: 50%
-    measures: share of the keys that moved
+    measures: percentage of the keys that moved
   - id: C07
     headline: true
     says: partitioning by first letter overfills one shard
     shown_by: "first-letter: fullest_server >= 150%"
-    measures: keys of the fullest shard, as a share of the mean
+    measures: keys of the fullest shard, relative to the mean
     input: the first letters of the keys are unevenly distributed, like those of words
   - id: C07
     says: hashing spreads the keys evenly
     shown_by: "ring: fullest_server <= 150%"
-    measures: keys of the fullest shard, as a share of the mean
+    measures: keys of the fullest shard, relative to the mean
   - id: C07
     says: with hash partitioning a range query goes to every shard
     metric: ring.scan_shards_mean

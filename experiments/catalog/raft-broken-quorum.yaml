@@ -1,6 +1,6 @@
 name: raft-broken-quorum
 description: >-
-  What if a Raft leader commits without a majority? With this deliberate bug, a cut-off leader goes on answering beside
+  What if a Raft leader commits without a majority? With this deliberate bug, a cut-off leader keeps responding beside
   the new one. Neither sees the other's writes, so some reads are stale and the linearizable check fails.
 cluster: {nodes: 5, latency: lan}
 system:

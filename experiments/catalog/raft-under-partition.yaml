@@ -1,7 +1,7 @@
 name: raft-under-partition
 description: >-
   What if Raft's leader is cut off? The others elect a new one in seconds. The old one can't commit, so both runs stay
-  linearizable. Their waits differ because their new leaders happen to be in different regions.
+  linearizable. Their latencies differ because their new leaders happen to be in different regions.
 cluster:
   regions: {us-east-1: 2, eu-west-1: 2, ap-southeast-1: 1}
   latency: aws-2025

@@ -1,8 +1,8 @@
 # Two replicated key-value stores under the same load and the same faults. Raft needs a majority of the servers for each
-# operation. This Dynamo-style store answers from one copy, and updates the others in the background.
+# operation. This Dynamo-style store responds from one copy, and updates the others in the background.
 name: raft-vs-dynamo
 description: Raft and a Dynamo-style store over three regions, under one schedule of faults. Raft stays linearizable;
-  Dynamo answers sooner and in a region that is cut off, but returns stale values.
+  Dynamo responds sooner, and even in a region that is cut off, but returns stale values.
 cluster:
   regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1} # one server in each, with measured round trips between them
 workload:

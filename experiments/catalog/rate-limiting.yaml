@@ -3,7 +3,7 @@
 # during the warm-up and stays down.
 name: rate-limiting
 description: >-
-  Which limiter holds a greedy customer to 100/s, and answers all others? A central one does; ten local ones admit
+  Which limiter holds a greedy customer to 100/s, and serves all others? A central one does; ten local ones admit
   1,000/s. If the central one dies, the others are answered only if there are local ones too (both-dies).
 cluster: {density: 10} # on Ray, servers that share a process
 services:
@@ -50,7 +50,7 @@ claim:
   - id: C11
     says: with a local first pass the service survives the central limiter's failure
     shown_by: "both-dies: availability[workload=others] >= 99%"
-    measures: share of the other customers' requests that are served
+    measures: percentage of the other customers' requests that are served
     input: the servers can serve 2,000/s, twice what their local limits admit
   - id: C11
     kind: beyond

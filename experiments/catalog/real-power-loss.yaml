@@ -2,7 +2,7 @@
 name: real-power-loss
 description: >-
   Do real Redis and PostgreSQL keep acknowledged writes when the power fails? They do if they sync to disk before they
-  answer (safe). Otherwise (unsafe) there are lost writes, and the set check fails. The load ends too soon after the
+  respond (safe). Otherwise (unsafe) there are lost writes, and the set check fails. The load ends too soon after the
   fault to compare downtime.
 cluster: {nodes: 1}
 system: redis

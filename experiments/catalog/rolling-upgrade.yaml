@@ -3,7 +3,7 @@
 name: rolling-upgrade
 description: >-
   Can Raft's servers be upgraded one by one under load? Yes: clients retry, and all requests are answered. The error
-  compare-failed is the normal answer of a compare-and-set (cas) that finds another value.
+  compare-failed is the normal response to a compare-and-set (cas) that finds another value.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, pre_vote: true, check_quorum: true, reads: read-index, upgrade: true}

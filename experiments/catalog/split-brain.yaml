@@ -2,8 +2,8 @@
 # leader answers the clients of its side.
 name: split-brain
 description: >-
-  What happens when two regions are cut off from each other? A bully election gives each a leader, and their answers are
-  not linearizable. Raft stays linearizable, at the cost of downtime for the smaller region (us-east-1).
+  What happens when two regions are cut off from each other? A bully election gives each a leader, and their responses
+  are not linearizable. Raft stays linearizable, at the cost of downtime for the smaller region (us-east-1).
 cluster: {regions: {eu-west-1: 3, us-east-1: 2}, latency: aws-2025}
 system: {bully: {heartbeat: 100ms, timeout: 500ms}}
 workload:

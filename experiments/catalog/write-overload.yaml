@@ -4,7 +4,7 @@
 name: write-overload
 description: >-
   What helps a store that gets more writes than its disk can take one by one? With batches, a queue, shards or a
-  log-structured engine, nearly all are answered. Write-behind answers as many, but loses messages in a crash.
+  log-structured engine, nearly all are answered. Write-behind acknowledges as many, but loses messages in a crash.
 cluster: {disk_throughput: 1MB/s}
 services:
   intake: {nodes: 2, intake: {connections: 20}}
@@ -40,25 +40,25 @@ claim:
     headline: true
     says: a store that gets more writes than it can take fails most of them
     shown_by: "one-by-one: availability <= 50%"
-    measures: share of writes acknowledged
+    measures: percentage of writes acknowledged
     input: 300 writes/s for 4 s, at a store that takes 125
   - id: C15
     headline: true
     says: a log-structured engine sustains that burst
     shown_by: "log-structured: availability >= 80%"
-    measures: share of writes acknowledged
+    measures: percentage of writes acknowledged
     input: it appends rows of 100 bytes, where the other engine writes a page of 8 kB for each
   - id: C15
     headline: true
     says: batching sustains that burst
     shown_by: "batches: availability >= 80%"
-    measures: share of writes acknowledged
+    measures: percentage of writes acknowledged
     input: the rows of 50 ms share their pages
   - id: C15
     headline: true
     says: a queue absorbs that burst
     shown_by: "queue: availability >= 80%"
-    measures: share of writes acknowledged by the queue
+    measures: percentage of writes acknowledged by the queue
 expect:
   - "one-by-one: availability <= 50%"
   - "one-by-one: in_flight_max[service=store] >= 40" # all connections are in use, and further requests wait for one

@@ -56,15 +56,34 @@ GRACE_S = 0.4  # extra time in which a checker can report how far it got
 @click.command
 @click.argument("target", metavar="RUN|FILE")
 @click.option("--model", metavar="MODEL", help="The model that the history must follow: a name, or file.py:ClassName.")
-@click.option("--format", "format_name", metavar="|".join(FORMATS), help="The file's format; default: by content.")
+@click.option(
+    "--format",
+    "format_name",
+    metavar="|".join(FORMATS),
+    help="The file's format. By default it is detected from the content.",
+)
 @click.option("--initial", metavar="VALUE", help="An object's initial value, as JSON or text. Default: nothing.")
 @click.option(
-    "--failed", metavar="dropped|observed", help="Whether a failed compare shows the state: observed, or dropped."
+    "--failed",
+    metavar="dropped|observed",
+    help="Whether a failed compare-and-set counts as an observation of the value, or is dropped.",
 )
-@click.option("--consistency", metavar="LEVEL", help="The level that transactions must keep: serializable, ...")
-@click.option("--within", metavar="TIME", help="The time bound of checkers that have one: convergence, staleness, ...")
-@click.option("--timeout", metavar="TIME", help="Give up after this long, reading included. Default: 60s of checking.")
-@click.option("--independent/--not-independent", default=None, help="Whether values are [key value].")
+@click.option(
+    "--consistency", metavar="LEVEL", help="The isolation level that transactions must satisfy, such as serializable."
+)
+@click.option(
+    "--within", metavar="TIME", help="The time bound of checkers that take one, such as convergence and staleness."
+)
+@click.option(
+    "--timeout",
+    metavar="TIME",
+    help="Give up after this time, including the time to read the file. Default: 60s of checking.",
+)
+@click.option(
+    "--independent/--not-independent",
+    default=None,
+    help="Whether each value is a pair [key value], as in Jepsen's independent tests.",
+)
 @click.option("--lenient", is_flag=True, help="Leave out lines that can't be read, and count them.")
 @click.option(
     "--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw the first anomaly into this SVG file."
@@ -78,10 +97,10 @@ GRACE_S = 0.4  # extra time in which a checker can report how far it got
 def check(target: str, store: Path, svg: Path | None, *, trust: bool, **flags: Any) -> Answer:
     """Check a recorded run again, or the history in a file.
 
-    RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is checked as far as recorded.
-    If your own code checked it, the stored verdict is shown, unless you add --trust.
-    FILE is a history in JSON, EDN, CSV or a Jepsen log, which may be compressed. It can also be a pipe, - or a folder
-    of Jepsen's store. It needs a --model, unless it is a folder of `maelstrom test`, such as store/latest.
+    RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is checked as far as recorded. If
+    your own code checked it, the stored result is shown unless you add --trust. FILE is a history in JSON, EDN, CSV or
+    a Jepsen log, which may be compressed. It can also be a pipe, - or a folder of Jepsen's store. It needs a --model,
+    unless it is a folder of `maelstrom test`, such as store/latest.
 
     \b
     splitbrain check @last
@@ -131,8 +150,8 @@ def _judge_history(target: str, reader: Callable[[Options], Read], svg: Path | N
                 read = read._replace(options=read.options._replace(timeout_s=max(0.0, limit_s - read_s)))
             verdict = judge_by_name(read, model, target)
     except TimeUp:
-        stage = "its end was read" if read_s is None else "there was a verdict"
-        verdict = Verdict(valid="unknown", checked=0, reason=f"time was up before {stage}; --timeout gives more")
+        stage = "its end was read" if read_s is None else "there was a result"
+        verdict = Verdict(valid="unknown", checked=0, reason=f"time was up before {stage}; raise --timeout")
     wall_s = round(time.perf_counter() - began, 3)
     if svg is not None:
         _draw(svg, verdict, f"{target}: {model}")

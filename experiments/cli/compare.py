@@ -51,18 +51,23 @@ FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that
     "--group-by", metavar="PATH", help="Split the runs by a setting, such as system.raft.pre_vote, or variant."
 )
 @baseline_option
-@click.option("--full", is_flag=True, help="Add all users and faults, intervals, percentiles, and all that differs.")
+@click.option(
+    "--full",
+    is_flag=True,
+    help="Also show all client groups and faults, confidence intervals, percentiles, and every difference.",
+)
 @metric_option
 @sort_option
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show all metrics by region and operation too.")
-@click.option("--pool", is_flag=True, help="Compare each side's mean over its variants and matrix points.")
+@click.option("--pool", is_flag=True, help="Compare the means over all variants and matrix points.")
 @click.option(
     "--fail-on",
     type=click.Choice(FAIL_ON),
-    help="Exit with 1 if a check, a named metric or a group of users got worse, or changed, or probably did; or a run "
-    "is lost; or something was not compared; or the runs differ and have fewer than three seeds. `undecided` is like "
-    "`worse`, but also exits with 1 if noise leaves a loss open.",
+    help="Exit with 1 if a check, a named metric or a client group regressed (`worse`) or changed (`change`), or "
+    "likely did. Also exit with 1 if a run is lost, if something was not compared, or if the runs differ and "
+    "have fewer than three seeds. `undecided` is like `worse`, but also exits with 1 if noise may hide a "
+    "regression.",
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print Markdown.")
 @click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
@@ -80,16 +85,16 @@ def compare(
     store: Path,
     **shown: Any,
 ) -> Answer:
-    """Compare runs or groups with the first one: which is better, in what, and for which users.
+    """Compare runs or groups with the first one, the baseline, and show what regressed or improved.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group, the default), a tag or an
-    experiment (its last group). A group alone is split by its variants and its matrix. If an experiment's last group
-    has nothing to split, it is compared with the previous one, NAME~1. Groups with the same variants get a table for
-    each; otherwise each design is a side. Under scenarios, variants are compared within each scenario, and groups cell
-    by cell.
+    experiment (its last group). A single group is split into its designs: its variants and matrix points. If an
+    experiment's last group has only one design, it is compared with the previous group, NAME~1. Groups with the same
+    variants get a table for each variant; otherwise all their designs are compared. With scenarios, each scenario is
+    compared separately.
 
-    With the filters of `list`, each design among the matching runs is a side, and the oldest is the baseline. Two sides
-    end in a sentence, and more in a table with a row for each.
+    With the filters of `list`, the designs of the matching runs are compared, and the oldest is the baseline. For two
+    designs the output ends with a verdict, and for more with a table that has a row for each.
 
     \b
     splitbrain compare @last~1 @last

@@ -24,10 +24,10 @@ from splitbrain.experiments.views.terminal.output import (
 @click.argument("names", metavar="[FEATURE]...", nargs=-1, type=click.Choice(list(FEATURES)))
 @answering
 def doctor(names: tuple[str, ...]) -> Answer:
-    """Check what this machine can do, and say how to get what it lacks.
+    """Check which features work on this machine, and show how to enable the rest.
 
-    It starts a private Ray, steps a program and creates an empty container. The simulator needs none of them, so the
-    exit code is 0. If you name features from its table, it checks only those, and exits with 1 if one is missing.
+    It starts a local Ray, steps a program and creates an empty container. The simulator needs none of them, so the exit
+    code is 0. If you name features from its table, it checks only those, and exits with 1 if one is missing.
 
     \b
     splitbrain doctor

@@ -71,8 +71,8 @@ def export(
 ) -> Answer:
     """Write runs in a format that other tools read: a history as EDN or JSON Lines, any table as CSV or Parquet.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group or a tag; without one csv and parquet
-    have all runs of the store that match the filters. `splitbrain check FILE` reads EDN and JSON Lines.
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group or a tag; without a name, csv and
+    parquet include all runs of the store that match the filters. `splitbrain check FILE` reads EDN and JSON Lines.
 
     The table `runs` has a column for each setting that differs. The table `designs` is the one that `compare` shows for
     the same names, filters, --baseline, --metric and --sort; without names and filters, that of the last group.

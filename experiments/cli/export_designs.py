@@ -33,7 +33,7 @@ def selected_designs(
         comparison = compare_sides(sides, metrics=metrics, with_shift=False)
         table = design_table(comparison.with_lost(lost), with_outcomes=True)
         if comparison.unpartnered:
-            lost = [*lost, f"left out, with no partner: {listed(comparison.unpartnered)}"]
+            lost = [*lost, f"left out, with nothing to compare with: {listed(comparison.unpartnered)}"]
     if sort:
         table = sorted_table(table, sort)
     if line := filtered_line(table.rows):

@@ -28,29 +28,31 @@ _OPTIONS = (
     click.option(
         "--where",
         metavar="CONDITION",
-        help="Only runs that fit this condition of expectations, settings and SQL, such as "
-        "'availability > 99% AND latency_p99_ms[op=write] < 200ms AND cluster.fsync >= 5ms'.",
+        help="Only runs that meet this condition, which may mix expectations, settings and SQL: 'availability > 99% "
+        "AND latency_p99_ms[op=write] < 200ms AND cluster.fsync >= 5ms'.",
     ),
 )
 
 
 baseline_option = click.option(
-    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
+    "--baseline",
+    metavar="NAME",
+    help="Compare everything with this baseline: a tag, a run, a group, or a design such as fsync=1ms.",
 )
 metric_option = click.option(
     "--metric",
     "metrics",
     metavar="NAME",
     multiple=True,
-    help="Judge and tabulate this metric in place of the usual ones and of the blocks; may be repeated. It removes no "
-    "check or expectation.",
+    help="Compare and show this metric instead of the default metrics and tables; may be repeated. Checks and "
+    "expectations still apply.",
 )
 sort_option = click.option(
     "--sort",
     metavar="KEY",
     multiple=True,
-    help="Sort by a column, a metric or a setting, smallest first; -KEY: largest first. Further keys break ties: "
-    "repeat the option, or write KEY,KEY.",
+    help="Sort by a column, a metric or a setting, smallest first, or with -KEY largest first. To break ties, repeat "
+    "the option or write KEY,KEY.",
 )
 
 

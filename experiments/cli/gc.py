@@ -17,19 +17,20 @@ SHOWN = 30
 
 
 @click.command
-@click.option("--older-than", metavar="AGE", help="Complete runs of this age too, such as 30d.")
+@click.option("--older-than", metavar="AGE", help="Also remove complete runs that are older than this, such as 30d.")
 @click.option(
     "--keep",
     type=WholeNumber(0),
     help="Keep this many of the newest complete runs of each experiment and variant.",
 )
-@click.option("--yes", is_flag=True, help="Remove; without it only what would be removed is shown.")
+@click.option("--yes", is_flag=True, help="Remove the runs. Without this option they are only listed.")
 @store_option
 @answering
 def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> Answer:
-    """Remove runs that were cut off, failed or interrupted, and leftovers of killed processes; show them first.
+    """Remove runs that were cut off, failed or interrupted, and the leftovers of killed processes.
 
-    Runs with a tag or a note stay, and those in progress. Cached results that no remaining run can use go too.
+    Runs that have a tag or a note, or are in progress, are kept. Cached results that no remaining run can use are
+    removed too.
 
     \b
     splitbrain gc

@@ -48,12 +48,17 @@ def grafana() -> None:
 @click.argument("run")
 @click.option("--url", envvar="GRAFANA_URL", help="The Grafana server's URL, such as http://localhost:3000.")
 @click.option("--token", envvar=TOKEN_VARIABLE, help=f"A service account's token; preferably set {TOKEN_VARIABLE}.")
-@click.option("--remote-write", metavar="URL", help="Also send the samples to this Prometheus, shifted to one start.")
-@click.option("--live", is_flag=True, help="Show the time up to now, with the runs that start later.")
+@click.option(
+    "--remote-write",
+    metavar="URL",
+    help="Also send the samples to this Prometheus, shifted so that all runs start together.",
+)
+@click.option("--live", is_flag=True, help="Show a time range that ends now, so that runs appear as they start.")
 @click.option("--data-source", metavar="NAME", help="The name or uid of an existing Prometheus data source.")
 @click.option(
     "--prometheus-url",
-    help="Where the Grafana server finds Prometheus. If no data source has this URL, splitbrain's own gets it.",
+    help="The URL at which Grafana reaches Prometheus. If no data source has it, splitbrain's own data source is set "
+    "to it.",
 )
 @click.option(
     "--out",

@@ -68,7 +68,7 @@ def _screen(runs: Sequence[StoredRun]) -> str:
         shown, total, judgement = done, len(runs), GroupJudgement((), (), ok=all(run.summary.ok for run in done))
     print_runs(out, shown, origin.group, judgement, total=total, ending=ending_of(shown), is_whole=True)
     if not has_all:
-        out.print(f"note: not judged as a group, with {len(complete)} of its {counted(origin.group_size, 'run')}")
+        out.print(f"note: not evaluated as a group, with {len(complete)} of its {counted(origin.group_size, 'run')}")
     return text.getvalue()
 
 

@@ -20,7 +20,8 @@ def current_code_option(command: Callable[..., Any]) -> Callable[..., Any]:
         is_flag=True,
         expose_value=False,
         callback=lambda context, _option, value: context.meta.update({CURRENT: value}),
-        help="For a stored run: execute your Python files as they are now, not the copies that it kept.",
+        help="For a stored run, execute the current version of your Python files instead of the copies stored with "
+        "the run.",
     )(command)
 
 

@@ -29,6 +29,7 @@ ALIASES = {
     "available": "availability",
     "no_answers": NO_ANSWERS,
     "no answers": NO_ANSWERS,
+    "total outage": NO_ANSWERS,
     **SHORT_METRICS,
 }
 """What `--sort` takes for the name of a column."""
@@ -88,7 +89,7 @@ USUAL = (
     Column("seed", "seed", lambda entry: str(entry.seed), is_number=True),
     Column("ok", "result", _result_text),
     Column("availability", "available", _availability_text, is_number=True),
-    Column(NO_ANSWERS, "no answers", _no_answers_text, is_number=True),
+    Column(NO_ANSWERS, "total outage", _no_answers_text, is_number=True),
     Column("tags", "tags", lambda entry: " ".join(entry.tags)),
 )
 

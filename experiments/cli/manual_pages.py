@@ -1,5 +1,6 @@
 """docs/reference/commands.md, from the help texts."""
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from inspect import cleandoc
@@ -7,19 +8,20 @@ from inspect import cleandoc
 import click
 
 from splitbrain.experiments.cli import COMMANDS, HELP, SECTIONS, cli
-from splitbrain.experiments.views.reference.markup import fill_page, link, prose, table
+from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, table
 
 _Option = tuple[str, str]
 """The flags of an option, and its help."""
 
-_COMMON_FLAGS = ("--current-code", "--store DIRECTORY", "--json")
+_LEAST_SHARING = 4  # the number of commands from which an option is described once, for all of them
 
 
 def commands_md() -> str:
     """The whole page."""
     root = click.Context(cli, info_name="splitbrain")
     overview = [(link(name), HELP[name]) for name in dict.fromkeys(sum(SECTIONS.values(), ()))]
-    common = [option for option in _options(_context("run", root)) if option[0] in _COMMON_FLAGS]
+    counts = Counter(option for name in COMMANDS for option in _options(_context(name, root)))
+    common = [option for option, count in counts.items() if count >= _LEAST_SHARING]
     parts = []
     for name in sorted(COMMANDS):
         parts += _command(_context(name, root), common)
@@ -31,14 +33,15 @@ def commands_md() -> str:
 def _command(context: click.Context, common: list[_Option], inherited: Sequence[_Option] = ()) -> list[str]:
     """The section of a command, followed by those of its subcommands.
 
-    The `common` options appear only in the usage line, and the `inherited` ones only in the parent's section.
+    The `common` options are only named, and the `inherited` ones appear only in the parent's section.
     """
     command, path, options = context.command, context.command_path, _options(context)
-    flags = (f"[{option[0]}]" for option in options if option in common)
-    usage = " ".join((path, *flags, *command.collect_usage_pieces(context)))
+    usage = " ".join((path, *command.collect_usage_pieces(context)))
     parts = [f"{'#' * len(path.split())} {path.removeprefix('splitbrain ')}", f"```text\n{usage}\n```"]
     parts += map(_help_paragraph, cleandoc(command.help or "").split("\n\n"))
     parts.append(_option_table(option for option in options if option not in (*common, *inherited)))
+    if names := [re.sub(r" (?!/|--).*", "", flags) for flags, text in options if (flags, text) in common]:
+        parts.append(f"[Shared options](#shared-options): {code_list(names)}")
     if isinstance(command, click.Group):
         children = [_context(name, context) for name in command.list_commands(context)]
         counts = Counter(option for child in children for option in _options(child) if option not in common)

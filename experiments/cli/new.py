@@ -36,13 +36,13 @@ system:
   raft: {{election_timeout: 1s..2s}} # well above the longest round trip
 
 workload:
-  register: # single keys that are read, written, compared and set
-    rate: 50/s # operations in total; without it, 10 clients each send when their last operation ended
-    # client_regions: {{us-east-1: 80%, eu-west-1: 20%}} # where the load comes from; otherwise all regions alike
+  register: # reads, writes and compare-and-sets of single keys
+    rate: 50/s # operations in total; without it, 10 clients in a closed loop
+    # client_regions: {{us-east-1: 80%, eu-west-1: 20%}} # where the load comes from; by default all regions equally
     keys: 8
     mix: {{read: 50%, write: 40%, cas: 10%}}
-    timeout: 2s # how long a client waits for an answer
-    # retry: {{attempts: 3, after: 500ms}} # send again after no answer; otherwise clients send once
+    timeout: 2s # how long a client waits for a response
+    # retry: {{attempts: 3, after: 500ms}} # retry without a response; by default clients send once
     # phases: [{{for: 5s, rate: 50/s}}, {{for: 15s, rate: 200/s}}] # rates that change, in place of rate
 
 duration: 20s
@@ -61,7 +61,7 @@ expect: # what else must hold, in every run
   - leaders_per_term_max == 1
   - recovery_max_ms <= 10s in 90% of runs
 
-# variants: # the same experiment in several ways, side by side; then: splitbrain compare
+# variants: # the same experiment with other settings; then: splitbrain compare
 #   log: {{}}
 #   lease: {{system.raft.reads: lease}}
 # matrix: {{cluster.fsync: [0ms, 5ms]}} # every combination of these values
@@ -98,27 +98,14 @@ expect:
   - "latency_p50_ms[service=db] <= 50ms"
 """
 
-CODE = '''\
-"""The web servers of {file}. A function `read` is a method `on_read`."""
-
-from splitbrain.nodes import Service
-
-
-class Web(Service):
-    """Answers from memory. Unknown keys are read from the database."""
-
-    def start(self):
-        self.known = {{}}
-
-    async def on_read(self, key):
-        if key not in self.known:
-            self.known[key] = await self.call("db", "read", key)
-        return self.known[key]
-
-    async def on_write(self, key, value):
-        await self.call("db", "write", key, value)
-        self.known.pop(key, None)
-'''
+CODE = (
+    '"""The web servers of {file}. A function `read` is a method `on_read`."""\n\nfrom splitbrain.nodes import '
+    'Service\n\n\nclass Web(Service):\n    """Responds from memory. Unknown keys are read from the database."""\n\n   '
+    " def start(self):\n        self.known = {{}}\n\n    async def on_read(self, key):\n        if key not in "
+    'self.known:\n            self.known[key] = await self.call("db", "read", key)\n        return '
+    'self.known[key]\n\n    async def on_write(self, key, value):\n        await self.call("db", "write", key, '
+    "value)\n        self.known.pop(key, None)\n"
+)
 
 
 def _yaml_string(name: str) -> str:
@@ -240,22 +227,28 @@ def _project(folder: Path, *, force: bool) -> Answer:
     "--from",
     "source",
     metavar="EXPERIMENT|RUN",
-    help="Copy this built-in experiment, with its comments. Or write the file of this run, with its variant, seed and "
+    help="Copy this built-in experiment, with its comments. For a run, write its file with its variant, seed and "
     "--set applied.",
 )
-@click.option("--trust", is_flag=True, help="With --from RUN: execute the Python files that the run kept, if any.")
-@click.option("--actor", is_flag=True, help="A protocol of your own: chain replication, as a subclass of Actor.")
-@click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
-@click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
+@click.option("--trust", is_flag=True, help="With --from RUN, execute the Python files stored with the run, if any.")
+@click.option("--actor", is_flag=True, help="Start a protocol of your own from chain replication, a subclass of Actor.")
+@click.option("--services", is_flag=True, help="Write several services that call one another, one of them in Python.")
+@click.option(
+    "--server",
+    is_flag=True,
+    help="Write a real server in Python, and its client. You can replace the server with any program.",
+)
 @click.option(
     "--program",
     "language",
     type=click.Choice(tuple(SUFFIXES)),
     is_flag=False,
     flag_value="python",
-    help="A broadcast node and an echo node that speak Maelstrom's protocol; by default in Python.",
+    help="Write a broadcast node and an echo node that speak Maelstrom's protocol; by default in Python.",
 )
-@click.option("--tests", is_flag=True, help="A folder NAME: a design with a bug, its pytest tests, a CI workflow.")
+@click.option(
+    "--tests", is_flag=True, help="Write a folder NAME with a faulty design, its pytest tests and a CI workflow."
+)
 @click.option("--force", is_flag=True, help="Replace existing files.")
 @store_option
 @answering

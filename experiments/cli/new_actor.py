@@ -3,7 +3,7 @@
 EXPERIMENT = """\
 # Run it:          splitbrain run {file}
 # Look for bugs:   splitbrain hunt {file}
-# Try all orders:  splitbrain explore {file}
+# Interleavings:   splitbrain explore {file}
 name: {name}
 description: Three servers keep every acknowledged write through a partition and a crash.
 

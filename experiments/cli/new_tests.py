@@ -22,50 +22,22 @@ check:
   - payments.py:paid_orders_are_charged # a function, after the run
 """
 
-DESIGN = '''\
-"""An API that charges orders at a bank. It has a bug, which `pytest` finds."""
-
-from splitbrain.nodes import Failed, Service
-
-
-class Api(Service):
-    """Tries a charge up to three times."""
-
-    async def on_pay(self, key, order):
-        for attempt in range(3):
-            token = f"{order}/{attempt}"  # The bug. The fix: token = f"{order}"
-            try:
-                return await self.call("bank", "charge", token, order)
-            except Failed:  # no answer came, but the bank may have charged
-                continue
-        raise Failed("no-answer")
-
-
-class Bank(Service):
-    """Charges once for each token, and keeps its charges on disk."""
-
-    logs = {"charges": tuple[str, int]}
-
-    def start(self):
-        self.charges = dict(self.node.load().logs.get("charges", []))  # token -> order
-
-    def on_charge(self, token, order):
-        if token not in self.charges:
-            self.charges[token] = order
-            self.node.append("charges", [(token, order)])
-        return "paid"
-
-    def check(self):
-        orders = list(self.charges.values())
-        assert len(orders) == len(set(orders)), "no order is charged twice"
-
-
-def paid_orders_are_charged(run):
-    charged = set(run.server("bank1").charges.values())
-    for operation in run.history:
-        if operation.outcome == "ok":
-            assert operation.value in charged, f"order {operation.value} is paid, but not charged"
-'''
+DESIGN = (
+    '"""An API that charges orders at a bank. It has a bug, which `pytest` finds."""\n\nfrom splitbrain.nodes import '
+    'Failed, Service\n\n\nclass Api(Service):\n    """Tries a charge up to three times."""\n\n    async def '
+    'on_pay(self, key, order):\n        for attempt in range(3):\n            token = f"{order}/{attempt}"  # The '
+    'bug. The fix: token = f"{order}"\n            try:\n                return await self.call("bank", "charge", '
+    "token, order)\n            except Failed:  # there was no response, but the bank may have charged\n              "
+    '  continue\n        raise Failed("no-answer")\n\n\nclass Bank(Service):\n    """Charges once for each token, and '
+    'keeps its charges on disk."""\n\n    logs = {"charges": tuple[str, int]}\n\n    def start(self):\n        '
+    'self.charges = dict(self.node.load().logs.get("charges", []))  # token -> order\n\n    def on_charge(self, '
+    "token, order):\n        if token not in self.charges:\n            self.charges[token] = order\n            "
+    'self.node.append("charges", [(token, order)])\n        return "paid"\n\n    def check(self):\n        orders = '
+    'list(self.charges.values())\n        assert len(orders) == len(set(orders)), "no order is charged '
+    'twice"\n\n\ndef paid_orders_are_charged(run):\n    charged = set(run.server("bank1").charges.values())\n    for '
+    'operation in run.history:\n        if operation.outcome == "ok":\n            assert operation.value in charged, '
+    'f"order {operation.value} is paid, but not charged"\n'
+)
 
 TESTS = '''\
 """The fixture `splitbrain` comes with the package. Paths are relative to this file."""
@@ -114,7 +86,7 @@ jobs:
       # Real servers need user namespaces, which Ubuntu restricts. To test one, add:
       # - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: pytest -n auto --junitxml runs/junit.xml
-      - name: Keep the pages and new counterexamples
+      - name: Keep the reports and new counterexamples
         if: failure()
         uses: actions/upload-artifact@v6
         with:

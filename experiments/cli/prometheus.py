@@ -35,7 +35,7 @@ from splitbrain.experiments.views.terminal.output import Answer, answering, file
 @click.command
 @click.argument("run")
 @click.option("--out", type=click.Path(path_type=Path, dir_okay=False), help="The file; default: standard output.")
-@click.option("--step", metavar="TIME", help="The time between two samples; 1s, and longer for very large runs.")
+@click.option("--step", metavar="TIME", help="The time between two samples. Default: 1s, or more for very large runs.")
 @store_option
 @answering
 def prometheus(run: str, out: Path | None, step: str | None, store: Path) -> Answer:
@@ -168,5 +168,5 @@ def _step_ns(text: str | None) -> int | None:
         return None
     step_ns = option_ns("--step", text)
     if step_ns < openmetrics.LEAST_STEP_NS:
-        raise BadRequest(f"--step {text}: Prometheus keeps milliseconds; take 1ms or more")
+        raise BadRequest(f"--step {text}: Prometheus keeps milliseconds; use 1ms or more")
     return step_ns

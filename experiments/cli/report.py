@@ -57,10 +57,17 @@ class _Subject(NamedTuple):
 @click.command
 @click.argument("names", metavar="[RUN|GROUP|FILE] [OTHER...]", nargs=-1)
 @click.option(
-    "-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there; - is standard output."
+    "-o",
+    "--out",
+    type=click.Path(path_type=Path, dir_okay=False),
+    help="Write the report to this file; - is standard output.",
 )
-@click.option("--open", "show", is_flag=True, help="Open it in the browser.")
-@click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
+@click.option("--open", "show", is_flag=True, help="Open the report in the browser.")
+@click.option(
+    "--steps",
+    is_flag=True,
+    help="Add the events of one simulated run, to step through. This executes the run's own code.",
+)
 @baseline_option
 @metric_option
 @sort_option
@@ -68,15 +75,15 @@ class _Subject(NamedTuple):
 @store_option
 @answering
 def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, store: Path, **chosen: Any) -> Answer:
-    """Make one HTML page of a run, of a group, or of a comparison with the first.
+    """Write an HTML report of a run or a group, or of a comparison with the first one.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group, the default). The page
-    needs no other files. Without -o it goes into the run's folder, or beside the runs in the store. A group is
-    compared by its variants. A comparison holds the pages of its runs, so it can be mailed as one file. With
-    the filters of `list`, each design among the matching runs is a side, as in `compare`.
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group, the default). The report
+    is one self-contained file, and a comparison includes the reports of its runs. Without -o it is written to the run's
+    folder, or beside the runs in the store. The report of a group compares its variants. With the filters of `list`,
+    the designs of the matching runs are compared, as in `compare`.
 
-    A counterexample or another experiment file is run, and gets a page beside it to step through. A short run of
-    built-in systems that fails a check gets its steps without --steps.
+    Given a counterexample or another experiment file, the command runs it, and writes a report beside it in which you
+    can step through the events. For a short run of built-in systems that fails a check, --steps is implied.
 
     \b
     splitbrain report @last --open

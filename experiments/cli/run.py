@@ -71,25 +71,37 @@ if TYPE_CHECKING:
 
 @click.command
 @click.argument("file", shell_complete=experiments_like)
-@click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Where to run it; default: sim.")
+@click.option(
+    "--fabric",
+    type=click.Choice(tuple(FABRIC_TABLE)),
+    help="Where to run: on the simulator (sim, the default) or on Ray.",
+)
 @click.option("--seed", type=WholeNumber(0), help="The first run's seed.")
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
-@click.option("--repeat", type=WholeNumber(1), help="How many runs, with seeds that count up.")
-@click.option("--duration", metavar="TIME", help="How long a run takes, such as 30s.")
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
+@click.option("--repeat", type=WholeNumber(1), help="The number of runs, with consecutive seeds.")
+@click.option("--duration", metavar="TIME", help="How long each run lasts, such as 30s.")
 @click.option("--variant", multiple=True, help="Run this variant only; may be repeated.")
 @click.option(
     "--scenario",
     multiple=True,
     metavar="NAME[@PLACE]",
-    help="Run this scenario only, or one of its places; may be repeated.",
+    help="Run only this scenario, or only one of its targets; may be repeated.",
 )
-@click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core, and up to two on Ray.")
+@click.option(
+    "--jobs", type=WholeNumber(1), help="The number of parallel runs; by default one per core, and up to two on Ray."
+)
 @click.option("--address", help="A running Ray cluster's address; `local` starts Ray, and runs simulations as tasks.")
-@click.option("--full", is_flag=True, help="Print all tables, as `show` does, in place of one screen.")
+@click.option("--full", is_flag=True, help="Print all tables, as `show` does, instead of a summary.")
 @click.option("--quiet", is_flag=True, help="Print no progress and no warnings.")
-@click.option("--metrics-port", type=WholeNumber(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
-@click.option("--remote-write", metavar="URL", help="On Ray: send metrics to this Prometheus during the run.")
-@click.option("--twice", is_flag=True, help="Run each again in two new processes, and show the first difference.")
+@click.option(
+    "--metrics-port",
+    type=WholeNumber(0, 65535),
+    help="On Ray, serve metrics to Prometheus on this port; 0 picks a free one.",
+)
+@click.option("--remote-write", metavar="URL", help="On Ray, send metrics to this Prometheus during the run.")
+@click.option("--twice", is_flag=True, help="Repeat each run in two new processes, and show the first difference.")
 @current_code_option
 @store_option
 @answering
@@ -109,9 +121,9 @@ def run(
 ) -> Answer:
     """Run an experiment, record it and check the result.
 
-    FILE is an experiment file, a run's plan.json, or the name of a stored run or group. A group runs again as a new
-    one, with --repeat seeds for each variant. The simulator repeats a plan exactly, unless its system declares that it
-    is not repeatable. Repeating the command continues interrupted scenarios.
+    FILE is an experiment file, a run's plan.json, or the name of a stored run or group. A stored group is run again as
+    a new group, with --repeat seeds for each variant. The simulator repeats a plan exactly, unless its system declares
+    that it is not repeatable. If a run of several scenarios was interrupted, the same command continues it.
 
     \b
     splitbrain run leader-election
@@ -196,7 +208,7 @@ def _require_repeatable(plans: Sequence[Plan]) -> None:
     for plan in plans:
         require(plan, "repeat", "--twice", "leave it out")
     if any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in plans):
-        raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
+        raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; use --fabric sim")
     if reason := next(filter(None, map(why_not_repeatable, plans)), None):
         raise BadRequest(f"--twice compares runs bit for bit, but {reason}; leave it out")
 

@@ -33,9 +33,14 @@ from splitbrain.experiments.views.terminal.run_view import print_metrics
 @click.command
 @click.argument("run", metavar="[RUN|GROUP]", required=False)
 @click.option("--labels", is_flag=True, help="Show all metrics, also by region and operation.")
-@click.option("--variant", multiple=True, help="Show only this variant's runs; with --scenario, its cell.")
 @click.option(
-    "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Show this cell and its run; default: at its worst place."
+    "--variant", multiple=True, help="Show only this variant's runs; with --scenario, its result in that scenario."
+)
+@click.option(
+    "--scenario",
+    multiple=True,
+    metavar="NAME[@PLACE]",
+    help="Show the result and the run of this scenario; by default at its worst target.",
 )
 @click.option("--markdown", is_flag=True, help="Print a group's table of scenarios in Markdown.")
 @store_option
@@ -52,7 +57,7 @@ def show(
     """Show all tables and metrics of a run, or the runs of a group side by side.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group, the default), a tag or an
-    experiment (its last group). In a table of scenarios, `--variant raft --scenario "machine down"` opens a cell.
+    experiment (its last group). In a table of scenarios, `--variant raft --scenario "machine down"` shows one result.
 
     \b
     splitbrain show

@@ -139,9 +139,9 @@ def gravest_cell_in(name: str, runs: Sequence[StoredRun], variant: str | None) -
 
 def _chosen(option: str, name: str | None, choices: Mapping[str, _Choice]) -> _Choice:
     if name is None and len(choices) > 1:
-        raise BadRequest(f"a cell needs {option} too, with one of: {some(choices)}")
+        raise BadRequest(f"a single result needs {option} too, with one of: {some(choices)}")
     if name is not None and name not in choices:
-        raise BadRequest(f"{option} {name}: the table has no such cell; {did_you_mean(name, list(choices))}")
+        raise BadRequest(f"{option} {name}: the table has no such result; {did_you_mean(name, list(choices))}")
     return choices[min(choices) if name is None else name]
 
 
@@ -153,7 +153,7 @@ def _survival(runs: Sequence[StoredRun]) -> Survival | None:
 def _table(name: str, runs: Sequence[StoredRun], option: str) -> Survival:
     if table := _survival(runs):
         return table
-    raise BadRequest(f"{option} needs a group that ran under several scenarios, and {name} is none; leave it out")
+    raise BadRequest(f"{option} needs a group that ran under several scenarios, and {name} did not; leave it out")
 
 
 def _without_repeated(runs: Sequence[StoredRun]) -> list[StoredRun]:

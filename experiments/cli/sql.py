@@ -34,7 +34,7 @@ NUMERIC_TYPES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
     type=WholeNumber(1),
     default=SHOWN,
     show_default=True,
-    help="Rows that the table shows; --json has all.",
+    help="The most rows to print. --json prints all.",
 )
 @store_option
 @answering
@@ -65,7 +65,7 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
         document = {"columns": columns, "rows": [_row(rows.columns, row) for row in rows.rows]}
         _count_changed(rows, omissions)
     except RecursionError as error:
-        raise BadRequest("the answer is nested too deeply to be shown; cast it to VARCHAR") from error
+        raise BadRequest("the result is nested too deeply to be shown; cast it to VARCHAR") from error
     return incomplete(Answer(document | omissions.document(), view), left_out)
 
 

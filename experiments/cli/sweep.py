@@ -77,15 +77,23 @@ PROGRESS_LINES = 10  # for scenarios, which are many runs
 @click.option(
     "--over", "axes", multiple=True, metavar="PATH=A,B,C", help="A setting and the values to try; may be repeated."
 )
-@click.option("--repeat", "--seeds", "seeds", type=WholeNumber(1), help="Runs at each point, with seeds that count up.")
+@click.option(
+    "--repeat",
+    "--seeds",
+    "seeds",
+    type=WholeNumber(1),
+    help="The number of runs at each point, with consecutive seeds.",
+)
 @click.option("--seed", type=WholeNumber(0), help="The first seed.")
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value at every point.")
+@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value at every point.")
 @click.option("--variant", multiple=True, help="Run this variant only, with the values of --over; may be repeated.")
 @click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), default=SIMULATOR, show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
-@click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core, and up to two on Ray.")
+@click.option(
+    "--jobs", type=WholeNumber(1), help="The number of parallel runs; by default one per core, and up to two on Ray."
+)
 @metric_option
-@click.option("--full", is_flag=True, help="Print every run and all that does not fit one screen.")
+@click.option("--full", is_flag=True, help="Print every run and all tables, instead of a summary.")
 @current_code_option
 @store_option
 @answering
@@ -219,7 +227,9 @@ def _show(
     chart = list(tradeoff_lines(drawn, out.width if is_full else width_of(out))) if drawn else []
     more = [f"lost: {names[point_name(row.plan)]}, seed {row.plan.seed}: {row.lost}" for row in lost[:LOST_SHOWN]]
     if lost:
-        more.append(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same command repeats them")
+        more.append(
+            f"{len(lost)} of {len(rows)} runs were lost, and are left out of the medians; the same command repeats them"
+        )
     more.append(f"one row per run: {near(path)}")
     print_runs(out, done, grid.name, together, total=len(rows), is_full=is_full, chart=chart, more=more, ending=ending)
 

@@ -23,7 +23,7 @@ from splitbrain.experiments.views.terminal.output import Answer, answering, plai
 def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: Path) -> Answer:
     """Tag a run, or all runs of a group. A tag can be used in place of a run or a group; `gc` keeps tagged runs.
 
-    To move a baseline, tag the new runs: in a comparison, a tag means its newest runs of each variant and point.
+    To move a baseline, tag the new runs. A comparison uses the tag's newest runs of each variant and point.
 
     A tag can't have the name of an experiment.
 

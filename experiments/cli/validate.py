@@ -32,7 +32,9 @@ PLANS_SHOWN = 4
 @click.option(
     "--plan", "show_plan", is_flag=True, help="Show the schedule as a timeline; with --json the resolved plan too."
 )
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
 @click.option("--variant", multiple=True, help="Count and show the runs of this variant only; may be repeated.")
 @click.option(
     "--scenario",
@@ -46,7 +48,7 @@ def validate(
 ) -> Answer:
     """Check an experiment file, and list all its mistakes, each as `file:line: path: message`.
 
-    A warning is something that is allowed but looks odd. --plan shows what would run.
+    Warnings point out what is allowed but likely unintended. --plan shows what would run.
 
     \b
     splitbrain validate split-brain --plan

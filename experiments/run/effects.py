@@ -151,7 +151,7 @@ def _uncaught(plan: Plan, recording: Recording) -> Iterator[str]:
     for (service, function, calls), count in counts.most_common(ERRORS_KEPT):
         name = f"{class_names[service]}.on_{function}" if service in class_names else f"{function} of {service}"
         errors = " or ".join(map(_raised, calls[:ERRORS_KEPT])) + (" or another" if calls[ERRORS_KEPT:] else "")
-        yield f"{name} did not catch {errors or 'a failed call'}, {_times(count)}, and answered call-failed"
+        yield f"{name} did not catch {errors or 'a failed call'}, {_times(count)}, and responded with call-failed"
     if rest := sum(count for _, count in counts.most_common()[ERRORS_KEPT:]):
         yield f"other failed calls were not caught {_times(rest)}"
 

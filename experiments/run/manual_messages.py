@@ -37,5 +37,5 @@ def _why_not_in_flight(entry: Pending, now_ns: int) -> str:
     if entry.number is None:
         return "it was still in its sender's buffer; use run_until to wait until it has a `number`"
     if entry.time_ns == now_ns - 1:
-        return "it was due in a nanosecond that had begun, and has arrived; hold it earlier"
+        return "it was scheduled for a nanosecond that had begun, and has arrived; hold it earlier"
     return "it is no longer in flight; `pending()` lists those that are"

@@ -50,7 +50,9 @@ def written_step(fault: str, target: object, keys: Mapping[str, Any]) -> dict[st
         keys: an underscore at the end of one is dropped, because Python has no argument called `for`.
     """
     if not isinstance(fault, str):
-        raise BadRequest(f"{fault!r} is no name of a fault; write one such as 'crash', or 'path/to/file.py:ClassName'")
+        raise BadRequest(
+            f"{fault!r} is not the name of a fault; write one such as 'crash', or 'path/to/file.py:ClassName'"
+        )
     if fault not in FAULTS and ":" not in fault:
         raise BadRequest(f"there is no fault {fault!r}; {did_you_mean(fault, FAULTS)}")
     given = {key.removesuffix("_"): value for key, value in keys.items()}

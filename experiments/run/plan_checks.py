@@ -49,7 +49,7 @@ def problems(plan: Plan) -> Iterator[str]:
 
 def _times_and_cluster(plan: Plan) -> Iterator[str]:
     if not 0 < plan.duration_ns <= LONGEST_NS:
-        yield f"duration_ns is {plan.duration_ns}; a run lasts longer than nothing and at most a year"
+        yield f"duration_ns is {plan.duration_ns}; it must be above 0, and at most a year"
     if not 0 <= plan.warm_up_ns < plan.duration_ns:
         yield f"warm_up_ns is {plan.warm_up_ns}; it lies between 0 and the duration"
     if plan.final is not None and not all(0 < time_ns <= LONGEST_NS for time_ns in msgspec.structs.astuple(plan.final)):
@@ -130,7 +130,7 @@ def _order(plan: Plan) -> Iterator[str]:
         yield reason
     is_timed = plan.chaos or plan.warm_up_ns or plan.cluster.transport == "tcp"
     if plan.crash_points or (is_timed and plan.begins_with_order):
-        yield "an order can't go with chaos, crash_points, a warm-up or transport: tcp"
+        yield "`order` can't go with chaos, crash_points, a warm-up or transport: tcp"
     topology = plan_actors.topology_of(plan)
     for number, step in enumerate(plan.order, 1):
         if step.action == "wait":

@@ -225,7 +225,7 @@ def _of_scenario(plans: list[Plan], wanted: str, source: str) -> list[int]:
     elif places := dict.fromkeys(scenario.selector for _, scenario in cells if scenario.name == name):
         is_sampled = any(scenario.places_in_all for _, scenario in cells if scenario.name == name)
         unless = f" under `{MAX_PLACES}`, which --set scenarios.{MAX_PLACES}=null lifts" * is_sampled
-        problem = f"there is no such place{unless}; choose from {_some(list(places))}"
+        problem = f"there is no such target{unless}; choose from {_some(list(places))}"
     elif names := dict.fromkeys(scenario.name for _, scenario in cells):
         problem = f"{source} has no such scenario; {did_you_mean(name, names)}"
     else:
@@ -253,9 +253,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     choices = {"--variant": changes.variant, "--scenario": changes.scenario}
     for option, value in {"--set": changes.sets, "--duration": changes.duration, **choices}.items():
         if value:
-            raise BadRequest(
-                f"{option} changes an experiment file; {path} is a resolved plan, with all of that settled"
-            )
+            raise BadRequest(f"{option} changes an experiment file; {path} is a resolved plan, whose values are fixed")
     from splitbrain.experiments.define.plan.all_settings import for_rerun  # lazy: only for stored plans
     from splitbrain.experiments.run.rerun_notes import Original, run_name  # lazy: likewise
 
@@ -264,7 +262,7 @@ def from_plan(path: Path, changes: Changes) -> RunRequest:
     except OSError as error:
         raise BadRequest(f"{path} can't be read: {error.strerror or error}") from error
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise BadRequest(f"{path} is no plan: {error}") from error
+        raise BadRequest(f"{path} is not a plan: {error}") from error
     _use_code_beside(path)
     plan = upgraded_plan(plan, data)
     revision, plan = plan.revision, for_rerun(plan)

@@ -210,7 +210,7 @@ class SteppedRun:
     def check_open(self) -> None:
         """Raises BadRequest unless a step of the plan could begin now."""
         if self.plan.order is not None:
-            raise BadRequest("an order has all steps of its run, so no fault can be added; put a step into `order`")
+            raise BadRequest("`order` lists every event of the run, so no fault can be added; put a step into `order`")
         if not self.simulator.takes_faults():
             raise BadRequest("the workload has ended, and no fault begins after that; inject it earlier")
         if self.plan.steady_state is not None and not self.controller.has_begun:

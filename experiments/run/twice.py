@@ -60,7 +60,8 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
             return f"the digests differ ({' and '.join(self.digests)}), though no trace of the nodes differs"
         where = f" at {self.line}" if self.line else ""
         return (
-            f"the two runs part after {counted(self.shared, 'event')}: {self.node}{where}\n  {self.one}\n  {self.other}"
+            f"the two runs diverge after {counted(self.shared, 'event')}: {self.node}{where}\n  {self.one}\n  "
+            f"{self.other}"
         )
 
 

@@ -20,13 +20,13 @@ from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 @click.command(epilog=f"NAME is one of {', '.join(BENCHES)}.")
 @click.argument("name")
-@click.option("--small", is_flag=True, help="Run at a small size, only to see that it works.")
+@click.option("--small", is_flag=True, help="Run at a small size, only to check that the benchmark works.")
 @click.option("--scale", is_flag=True, help="Measure how the cost grows with size instead.")
 @click.option("--peers", is_flag=True, help="Measure other implementations in the same run (raft, ray: PySyncObj).")
-@click.option("--budget", metavar="TIME", help="How long it may take, such as 9m (hunt: its mutants share it).")
+@click.option("--budget", metavar="TIME", help="The time limit, such as 9m. In `hunt`, all mutants share it.")
 @click.option("--runs", type=WholeNumber(1), help="hunt: the most runs for each mutant, without a time limit.")
 @click.option("--seed", type=WholeNumber(0), help="hunt: the first seed; 0 if not given.")
-@click.option("--held-out", is_flag=True, help="blind: also score the set on which nothing may be tuned.")
+@click.option("--held-out", is_flag=True, help="blind: also score the held-out set, which must not be used for tuning.")
 @click.option(
     "--baseline",
     metavar="FOLDER",

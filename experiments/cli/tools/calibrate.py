@@ -20,7 +20,7 @@ from splitbrain.experiments.views.terminal.output import Answer, answering, cons
 def calibrate(file: Path) -> Answer:
     """Measure what messages, handlers and syncs cost on this machine, and write that to FILE (machine.yaml).
 
-    If an experiment names the file, its simulated hosts share one such machine, as real hosts do on Ray:
+    If an experiment names the file, its simulated servers share one such machine, as worker processes do on Ray:
 
     \b
     splitbrain calibrate machine.yaml

@@ -36,7 +36,7 @@ from splitbrain.experiments.views.terminal.output import (
 )
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
-COURSE = "Write a course there, as pages to read: a chapter for each claim, with pictures of its runs."
+COURSE = "Write a course to this folder: an HTML chapter for each claim, with charts of its runs."
 FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 
 
@@ -44,14 +44,16 @@ FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 @click.option("--only", metavar="CLAIMS", help="Test only these claims, by number or by a word: C03,stampede.")
 @click.option("--fabric", type=click.Choice(tuple(FABRICS)), default=SIMULATOR, show_default=True)
 @click.option("--seed", type=WholeNumber(0), help="The first run's seed; default: the file's.")
-@click.option("--full", is_flag=True, help="All experiments of each claim, every variant, with 8 seeds: hours.")
+@click.option(
+    "--full", is_flag=True, help="Run every experiment and variant of each claim with 8 seeds. This takes hours."
+)
 @click.option("--report", metavar="FOLDER", type=click.Path(path_type=Path, file_okay=False), help=COURSE)
 @store_option
 @answering
 def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, report: Path | None, store: Path) -> Answer:
     """Test common claims about distributed systems, and show what was measured.
 
-    Simulated runs that this version has made are copied, so repeating the command continues an interrupted one.
+    Simulated runs of this version are reused, so the same command continues after an interruption.
 
     \b
     splitbrain list claims

@@ -59,39 +59,43 @@ def _after(context: click.Context, option: click.Parameter, text: str | None) ->
 @click.command("explore")
 @experiment_argument
 @click.option("--servers", type=WholeNumber(1), help="Short for --set cluster.nodes=N.")
-@_bound("requests", "The most requests of clients, each to any server.")
-@_bound("crashes", "The most crashes, each with a restart.")
-@_bound("duplicates", "The most messages that arrive again.")
-@_bound("timers", "The most timers that fire, of servers and clients.")
-@_bound("losses", "With --in-order, the most connections that break; else the most messages that --final loses.")
-@click.option("--stalls", type=WholeNumber(0, MOST), help="The most disk stalls; by default --crashes, and at least 1.")
-@click.option("--depth", type=WholeNumber(0), help="The most steps of all kinds; by default any number.")
-@click.option("--after", metavar="N|all", callback=_after, help="Begin after this many steps of the file's `order`.")
+@_bound("requests", "Maximum client requests, each of which may go to any server.")
+@_bound("crashes", "Maximum crashes, each followed by a restart.")
+@_bound("duplicates", "Maximum duplicated messages.")
+@_bound("timers", "Maximum timers that fire, on servers and clients together.")
+@_bound("losses", "With --in-order, maximum broken connections; otherwise maximum messages that --final drops.")
+@click.option(
+    "--stalls", type=WholeNumber(0, MOST), help="Maximum disk stalls; by default as many as --crashes, and at least 1."
+)
+@click.option("--depth", type=WholeNumber(0), help="Maximum events of all kinds; by default unlimited.")
+@click.option("--after", metavar="N|all", callback=_after, help="Begin after this many entries of the file's `order`.")
 @click.option("--in-order", is_flag=True, help="Keep each link's messages in order, as `transport: tcp` does.")
 @click.option("--final", is_flag=True, help="Run the file's final phase from each state, which is far slower.")
-@click.option("--exact-time", is_flag=True, help="Let each step take at least 1 us, as in a replay. It is slower.")
+@click.option("--exact-time", is_flag=True, help="Let each event take at least 1 us, as in a replay. This is slower.")
 @click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Give up after this time.")
 @click.option(
     "--states",
     type=WholeNumber(1),
     default=Limits().states,
     show_default=True,
-    help="Give up at about this many states, of some 400 bytes each.",
+    help="Give up at about this many states. Each takes about 400 bytes.",
 )
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
 @click.option("--variant", multiple=True, help="The variant to explore, if the file has several.")
 @store_option
 @answering
 def explore_command(file: Path, store: Path, **options: Any) -> Answer:
-    """Try every order of messages, timers and crashes within bounds.
+    """Try every interleaving of messages, timers and crashes within bounds.
 
     \b
     splitbrain explore hunt-raft --variant paper --servers 3 --requests 1 --depth 5
     splitbrain explore hunt-raft --variant paper --servers 2 --requests 0 --crashes 1
 
-    Any message may be late or never arrive. Equal states are merged, and shorter orders come first. The shortest order
-    that fails is saved as a file for `splitbrain replay`. Exits 0 if the checks hold within the bounds, 1 if one fails,
-    3 if the search did not finish or can't tell.
+    Any message may be late or never arrive. Equal states are merged, and shorter interleavings are tried first. The
+    shortest one that fails is saved as a file for `splitbrain replay`. The exit code is 0 if the checks hold within the
+    bounds, 1 if one fails, and 3 if the search did not finish or can't tell.
     """
     sets = dict(overrides(Changes(sets=options["sets"])))
     if options["servers"] is not None:
@@ -142,9 +146,13 @@ def _view(out: Console, outcome: Explored) -> None:
 
 def _found_lines(found: Found, prefix_steps: int) -> Iterator[str]:
     yield f"{title_of(found.violation, found.reason)}: {one_line(found.reason)}"
-    heading = "the shortest order that fails:" if found.is_shortest else "an order that fails; a shorter one may exist:"
+    heading = (
+        ("the shortest interleaving that fails:")
+        if found.is_shortest
+        else "an interleaving that fails; a shorter one may exist:"
+    )
     if prefix_steps and found.is_shortest:
-        heading = f"the shortest order that fails{_after_text(prefix_steps)}:"
+        heading = f"the shortest interleaving that fails{_after_text(prefix_steps)}:"
     yield heading if found.order else "it fails without any step"
     for step in found.order:
         yield "  " + one_line(", ".join(f"{key}: {value}" for key, value in step.items()))
@@ -158,21 +166,21 @@ def _after_text(prefix_steps: int) -> str:
 def _verdict_lines(outcome: Explored) -> Iterator[str]:
     checks, after = ", ".join(outcome.checks), _after_text(outcome.prefix_steps)
     if outcome.holds:
-        yield f"finished: {checks} passed in every order within the bounds{after}"
+        yield f"finished: {checks} passed in every interleaving within the bounds{after}"
     elif outcome.stop in STOPS:
         yield f"not finished: {outcome.stuck or STOPS[outcome.stop]}"
         if checks and not outcome.unconfirmed and not outcome.doubts:
-            yield f"{checks} passed in every order of up to {counted(outcome.depth, 'step')}{after}"
+            yield f"{checks} passed in every interleaving of up to {counted(outcome.depth, 'step')}{after}"
     else:
-        yield "can't tell: no failure was confirmed, but not every order was judged"
+        yield "can't tell: no failure was confirmed, but not every interleaving was checked"
     yield from (f"no proof: {one_line(doubt)}" for doubt in outcome.doubts)
     if outcome.unconfirmed:
         yield (
-            f"not confirmed: {counted(outcome.unconfirmed, 'order')} failed in the search but not on the simulator, "
-            "and what follows was not tried"
+            f"not confirmed: {counted(outcome.unconfirmed, 'interleaving')} failed in the search but not on the "
+            "simulator, and what follows was not tried"
         )
     for check in outcome.never_judged:
-        yield f"never checked: {check} was unknown in every order"
+        yield f"never checked: {check} was unknown in every interleaving"
 
 
 def _scope_lines(outcome: Explored) -> Iterator[str]:

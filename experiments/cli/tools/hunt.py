@@ -85,13 +85,15 @@ NOTHING_SAVED = "--resume: the store has no hunt of this file, options and relea
 @click.option(
     "--orders",
     type=WholeNumber(0, MOST_ORDERS),
-    help="Orders of steps to try with each run; by default 12 or more for your own classes, else 1. 0: none.",
+    help="Interleavings to try with each run; by default 12 or more for your own classes, and 1 otherwise. 0 tries "
+    "none.",
 )
 @click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
 @click.option("--seed", type=WholeNumber(0, 1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
     "--mutant",
-    help="Hunt a faulty variant of the file's system: one of `list mutants`, or your own, path/to/file.py:ClassName.",
+    help="Hunt a mutant, a deliberately faulty version of the file's system: one of `list mutants`, or your own, "
+    "path/to/file.py:ClassName.",
 )
 @click.option(
     "--shrink",
@@ -105,15 +107,17 @@ NOTHING_SAVED = "--resume: the store has no hunt of this file, options and relea
     type=WholeNumber(0, 1000),
     default=RERUNS,
     show_default=True,
-    help="How often to run a failing schedule of real servers again, always in real time.",
+    help="How many times to repeat a failing schedule of real servers, always in real time.",
 )
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
 @click.option("--variant", multiple=True, help="Search this variant only; may be repeated. Each seed draws one.")
 @click.option(
     "--jobs",
     type=WholeNumber(1),
-    help=f"Processes, up to {MAX_JOBS}; by default one per core. With real servers, the most runs at a time.",
+    help=f"Worker processes, up to {MAX_JOBS}; by default one per core. With real servers, the most parallel runs.",
 )
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue a hunt with the same arguments, and try its lost seeds again.")
@@ -122,7 +126,7 @@ NOTHING_SAVED = "--resume: the store has no hunt of this file, options and relea
 @answering
 @junit_option
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
-    """Search fault schedules and orders of steps for a run that violates a property.
+    """Search fault schedules and interleavings for a run that violates a property.
 
     \b
     splitbrain hunt hunt-raft --runs 500
@@ -130,10 +134,13 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
 
     A hunt begins with the file's own schedule as it is written, and varies it in some later runs.
 
-    Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
-    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. The seed then tries orders: which message comes
-    next, which timer fires, who restarts. Each finding is saved as a file, which on the simulator reproduces it. Exits
-    1 if something was found, and else 3 if runs were lost or stuck, or if most were cut off or unknown.
+    Each seed draws what the file does not fix: the faults with their times, strengths and targets, and the settings
+    under `hunt: vary`. A file without `chaos:` uses the mix `standard`. The seed then tries interleavings: which
+    message arrives next, which timer fires, and which node restarts. Each counterexample is saved as a finding, a file
+    that reproduces it on the simulator.
+
+    The exit code is 1 if something was found. Otherwise it is 3 if runs were lost or stuck, or if most were cut off or
+    unknown.
 
     For a program, a seed also picks the clients, the rate, the length and the latency, and a file without `chaos:` gets
     partitions. Without --runs and --budget, its hunt ends at the first finding or after 60 s. For servers with
@@ -265,7 +272,7 @@ def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:
             return
         printed_s = now_s
         rate = (progress.done - began) / (now_s - began_s)
-        orders = f"  {counted(progress.orders.orders, 'order')}" if progress.orders.orders else ""
+        orders = f"  {counted(progress.orders.orders, 'interleaving')}" if progress.orders.orders else ""
         found = f"{len(progress.found)} found"
         stderr.print(f"{progress.done:,} of {runs:,} runs  {_rate(rate)}{orders}  {found}", soft_wrap=True)
 
@@ -293,7 +300,7 @@ def _view(out: Console, outcome: HuntResult, tell: Tell) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
-    orders = f", {counted(outcome.orders.orders, 'order')}" if outcome.orders.orders else ""
+    orders = f", {counted(outcome.orders.orders, 'interleaving')}" if outcome.orders.orders else ""
     out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}{orders}: {status}")
     for line in (*_found_lines(outcome, tell=tell, width=screen_width(out.file)), *accused_lines(outcome)):
         out.print(line, soft_wrap=True)
@@ -329,7 +336,11 @@ def _reached_lines(report: ReachReport) -> Iterator[str]:
     distinct = {"log line": report.log_lines, "role change": report.role_changes, "failpoint": report.failpoints}
     counts = (counted(count, f"distinct {noun}") for noun, count in distinct.items())
     yield f"reached: {counted(report.elections, 'election')}, {', '.join(counts)}"
-    growth = "still growing: a longer hunt would reach more" if report.grows else "hardly growing any more"
+    growth = (
+        "coverage is still growing: a longer hunt would reach more"
+        if report.grows
+        else ("coverage has almost stopped growing")
+    )
     yield f"  {growth} (the last new one in run {report.last_new_run:,})"
 
 
@@ -337,9 +348,13 @@ def _tried_lines(report: OrderReport) -> Iterator[str]:
     """What a hunt that found nothing has covered."""
     if report.states:
         shown = dict(min(report.states, key=lambda at: abs(at[0] - share * report.orders)) for share in (0.1, 0.5, 1))
-        counts = ", ".join(f"{states:,} after {counted(orders, 'order')}" for orders, states in shown.items())
+        counts = ", ".join(f"{states:,} after {counted(orders, 'interleaving')}" for orders, states in shown.items())
         yield f"distinct states: {counts}"
-        yield "  still growing: a longer hunt would reach more" if report.states_grow else "  hardly growing any more"
+        yield (
+            ("  coverage is still growing: a longer hunt would reach more")
+            if report.states_grow
+            else "  coverage has almost stopped growing"
+        )
     if report.unreached:
         yield "never reached:"
         yield from (f"  {part}" for part in report.unreached[:SHOWN_UNREACHED])
@@ -375,13 +390,13 @@ def _finding_lines(finding: Finding, *, tell: Tell, width: int | None = None) ->
     yield from (f"  {line}" for line in anomaly or [finding.reason])
     before, after = counted(finding.faults_before, "fault"), finding.faults_after
     if finding.steps_before:
-        before, after = f"an order of {counted(finding.steps_before, 'step')}", finding.steps_after
+        before, after = f"an interleaving of {counted(finding.steps_before, 'step')}", finding.steps_after
     if finding.timed_file:
         before = f"a timed run with {counted(finding.faults_before, 'fault')}, as {before},"
     shrunk = f"shrunk from {before} to {after} in {counted(finding.shrink_runs, 'run')}"
     yield f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk"
     if finding.why_timed:
-        yield f"  not shrunk as an order: {finding.why_timed}"
+        yield f"  not shrunk as an interleaving: {finding.why_timed}"
     if finding.note:
         yield f"  {finding.note}"
     if finding.shrink_runs:

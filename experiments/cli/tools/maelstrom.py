@@ -158,7 +158,7 @@ def print_file(**given: Any) -> Answer:
 @maelstrom_options
 @click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Stop searching after this time.")
 @click.option("--runs", type=WholeNumber(1), default=1000, show_default=True, help="Maximum runs, one per seed.")
-@click.option("--orders", type=WholeNumber(0), help="Orders of steps to try with each run; default: 1. 0: none.")
+@click.option("--orders", type=WholeNumber(0), help="Interleavings to try with each run; default: 1. 0 tries none.")
 @click.option("--shrink", "shrink_runs", type=WholeNumber(0), help="The most runs to spend on shrinking a failure.")
 @click.option("--jobs", type=WholeNumber(1), help="Processes; by default one per core.")
 @store_option
@@ -168,7 +168,8 @@ def run_hunt(store: Path, **given: Any) -> Answer:
     """Search for a run in which a program fails, and shrink it.
 
     Each run draws its clients, rate, length, latency and faults. The faults are partitions, unless --nemesis names
-    others or none. With faults, each run is followed by orders: which message comes next, which timer fires.
+    others or none. With faults, each run is followed by interleavings: which message arrives next, and which timer
+    fires.
     """
     from splitbrain.experiments.cli.tools.hunt import hunt_answer, seconds  # lazy: `test` needs no search
     from splitbrain.experiments.tools.search.hunt.attempt import Effort

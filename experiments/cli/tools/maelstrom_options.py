@@ -61,7 +61,7 @@ class Share(click.ParamType[float]):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
         if not re.fullmatch(r"total|0|0?\.[0-9]+|1(\.0*)?", value):
-            self.fail(f"{value!r} is neither total nor a share from 0 to 1, such as 0.9", param, ctx)
+            self.fail(f"{value!r} is neither total nor a fraction from 0 to 1, such as 0.9", param, ctx)
         return 1.0 if value == "total" else float(value)
 
 
@@ -101,10 +101,10 @@ _OPTIONS = (
     _option("--nemesis", type=FAULTS, help=f"Any of {', '.join(NEMESES)}, with commas; or none."),
     _option("--nemesis-interval", type=Number(0.001, 1e6), default=10, help="Mean seconds between faults and heals."),
     _option("--topology", type=click.Choice(get_args(TopologyShape)), default="grid", help="For broadcast."),
-    _option("--availability", type=Share(), help="The share of requests that must succeed: total, or 0 to 1."),
+    _option("--availability", type=Share(), help="The fraction of requests that must succeed: total, or 0 to 1."),
     _option("--consistency-models", type=MODELS, default="strict-serializable", help="For transactions."),
     _option("--key-count", type=WholeNumber(1), help="Keys in use at a time, for transactions and kafka."),
-    _option("--max-txn-length", type=WholeNumber(1), help="The most steps of a transaction."),
+    _option("--max-txn-length", type=WholeNumber(1), help="Maximum operations in a transaction."),
     _option("--max-writes-per-key", type=WholeNumber(1), help="The writes after which a key is retired."),
     _option("--test-count", type=WholeNumber(1), default=1, help="Runs of `test`, up to the first that is not valid."),
     _option("--log-stderr", is_flag=True, help="Print the servers' standard error after each run of `test`."),
@@ -113,10 +113,17 @@ _OPTIONS = (
     _option("--seed", type=WholeNumber(0, 1 << 62), default=1, help="The first run's seed."),
     _option("--clock", type=click.Choice(("auto", "virtual", "real")), help="Default: virtual, where that works."),
     _option("--date", metavar="DATE", help="The date at which virtual time begins; default: 2035-01-01."),
-    _option("--env", multiple=True, metavar="NAME[=VALUE]", help="A variable for the program; without a value, yours."),
+    _option(
+        "--env",
+        multiple=True,
+        metavar="NAME[=VALUE]",
+        help="Set an environment variable for the program. Without a value, yours is passed on.",
+    ),
     _option("--max-msgs-per-op", type=Number(0, 1e6), help="Fail unless msgs-per-op between servers is below this."),
-    _option("--max-median-latency", type=Number(0, 1e6), help="Likewise for the median stable latency, in ms."),
-    _option("--max-latency", type=Number(0, 1e6), help="Likewise for the longest stable latency, in ms."),
+    _option(
+        "--max-median-latency", type=Number(0, 1e6), help="Fail unless the median stable latency, in ms, is below this."
+    ),
+    _option("--max-latency", type=Number(0, 1e6), help="Fail unless the longest stable latency, in ms, is below this."),
     *(_option(name, hidden=True, expose_value=False) for name in IGNORED_VALUES),
     *(_option(name, hidden=True, expose_value=False, is_flag=True) for name in IGNORED_FLAGS),
 )

@@ -46,7 +46,7 @@ LAST = "last"
     shell_complete=experiments_like,
     required=False,
 )
-@click.option("--level", type=click.Choice([*LEVELS]), default="easy", show_default=True, help="How hard it is.")
+@click.option("--level", type=click.Choice([*LEVELS]), default="easy", show_default=True, help="The difficulty.")
 @click.option("--seed", type=WholeNumber(0, 1 << 40), default=1, show_default=True, help="Which mystery.")
 @click.option("--hint", type=WholeNumber(1), help="Show this hint; the first is 1.")
 @click.option("--answer", metavar="SUSPECT", help="Check an answer: exit code 0 if it is right, 1 if it is not.")

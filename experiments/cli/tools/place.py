@@ -36,7 +36,7 @@ CONFIRMED = 2  # the number of best placements that are also simulated
     type=click.Choice(tuple(BY)),
     default="worst",
     show_default=True,
-    help="Minimize the write latency of the slowest region, or the mean.",
+    help="Minimize the write latency of the slowest region, or the mean over all regions.",
 )
 @click.option("--latency", default="aws-2025", show_default=True, help="A profile of `splitbrain list profiles`.")
 @click.option("--among", metavar="REGIONS", help="Where voters may be; default: any region of the profile.")
@@ -104,7 +104,7 @@ def _regions(text: str, profile: Profile) -> list[str]:
         if not profile.has(name):
             raise BadRequest(f"{profile.name} has no region {name!r}; {did_you_mean(name, profile.regions)}")
     if not names:
-        raise BadRequest("name a region at least, such as us-east-1")
+        raise BadRequest("name at least one region, such as us-east-1")
     return names
 
 

@@ -68,7 +68,7 @@ LONG = 400  # characters
 @click.option("--until", metavar="TIME", help="Stop at this time of the run, such as 12.3s, and show its nodes.")
 @click.option("--node", metavar="NODE", help="Show only this node, in full: n2, c1.")
 @click.option("--around", metavar="EVENT", help="Show what happened around an event (its number) or a time.")
-@click.option("--watch", metavar="NODE.NAME", help="Show every change of a part of a node's state: n2.term.")
+@click.option("--watch", metavar="NODE.NAME", help="Show every change of one attribute of a node, such as n2.term.")
 @steer_options
 @current_code_option
 @store_option
@@ -87,16 +87,18 @@ def replay_command(
 ) -> Answer:
     """Replay a run up to a given time, and inspect its nodes.
 
-    TARGET is the name of a run, a plan.json, or an experiment's name or file. An experiment means its first run: of
-    the group that `show` prints, or else of the file. Without options it runs to its end, and prints whether it was the
-    same run. A counterexample still fails (exit code 1), passes now (0), or can't be followed any more (3).
-    If an order does not fail, orders near it are tried, and one that fails is saved (1).
+    TARGET is the name of a run, a plan.json, or an experiment's name or file. For an experiment, the first run is
+    replayed: that of the group that `show` prints, or else that of the file. Without options, the replay runs to the
+    end, and prints whether it matched the original.
 
-    A run on Ray with `record: inputs` is replayed from its nodes' inputs, without links, processes or disks.
-    Everything that they sent, reported and wrote is compared, and the first difference is shown. Of any other run on
-    Ray only the plan is repeated, on the simulator: that is another run.
+    For a counterexample, the exit code is 1 if it still fails, 0 if it passes, and 3 if it can't be followed. If a
+    saved interleaving passes, similar ones are tried, and one that fails is saved, with exit code 1.
 
-    With --fabric ray --steer it runs on real sockets, and messages are held back to keep the simulator's order.
+    A run on Ray with `record: inputs` is replayed from its nodes' inputs, without links, processes or disks. Everything
+    that they sent, reported and wrote is compared, and the first difference is shown. For any other run on Ray, only
+    the plan is repeated on the simulator, which gives a different run.
+
+    With --fabric ray --steer it runs on real sockets, and messages are held back to keep the simulator's interleaving.
 
     \b
     splitbrain replay @last
@@ -118,7 +120,7 @@ def replay_command(
             plan, original = _first_run(timed_run_of(target), store)
         return with_notes(steered_again(plan, steering, looks=inspects), [original.note(None)])
     if not flight and (reason := why_not_repeatable(plan)) is not None:
-        warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
+        warn(f"{reason}: this is another run of its plan, whose times, states and results may differ")
     elif marks is not None and not inspects:
         trial = try_plan(plan, with_anomalies=True)
         if shared := [one for one in trial.shared if one.name not in (plan.cluster.private_state or ())]:

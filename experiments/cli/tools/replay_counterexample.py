@@ -120,13 +120,13 @@ def _search_nearby(path: Path, violation: str, store: Path) -> tuple[int, Path |
 def _outcome_lines(violation: str, doubt: Doubt | None, runs: int, found: Path | None) -> Iterator[str]:
     """What follows from a run without the violation, and from the orders near it."""
     if found is not None:
-        yield f"{violation} still fails, in an order near the saved one"
-        yield doubt.reason if doubt else "the saved order itself passes"
+        yield f"{violation} still fails, in an interleaving near the saved one"
+        yield doubt.reason if doubt else "the saved interleaving itself passes"
         yield f"the new counterexample: splitbrain replay {shlex.quote(near(found))}"
         return
     yield f"can't tell whether {violation} still fails: {doubt.reason}" if doubt else f"{violation} no longer fails"
     if runs:
-        yield f"it failed in none of {counted(runs, 'order')} near the saved one"
+        yield f"it failed in none of {counted(runs, 'interleaving')} near the saved one"
     if doubt:
         yield doubt.remedy
     elif not runs:

@@ -33,7 +33,9 @@ def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
     """Add `--fabric`, `--steer` and `--address`."""
     for option in (
         click.option("--address", metavar="HOST:PORT", help="Use this running Ray cluster, not a new one."),
-        click.option("--steer", is_flag=True, help="With --fabric ray: keep to the order that the simulator finds."),
+        click.option(
+            "--steer", is_flag=True, help="With --fabric ray, enforce the interleaving that the simulator finds."
+        ),
         click.option("--fabric", type=click.Choice([SIMULATOR, RAY]), default=SIMULATOR, show_default=True),
     ):
         command = option(command)
@@ -51,7 +53,7 @@ def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
     if not asked.steer:
         raise BadRequest("--fabric ray: real clocks repeat no run by themselves; add --steer, or use `splitbrain run`")
     if asked.fabric != RAY:
-        raise BadRequest("--steer: the simulator keeps its order by itself; add --fabric ray")
+        raise BadRequest("--steer: the simulator keeps its interleaving by itself; add --fabric ray")
     if looks:
         raise BadRequest("--steer: --until, --node, --around and --watch look into the simulator; leave them out")
     if plan.order is not None:
@@ -67,11 +69,13 @@ def answer(plan: Plan, steering: Steering) -> Answer:
         checks = ", ".join((*plan.check, *plan.expect)) or "the file has no checks"
         lines.append(f"no check failed on Ray ({checks})")
     if steering.failed:
-        lines.append(f"on the simulator a node's code fails, and the order ends just before that: {steering.failed}")
+        lines.append(
+            f"on the simulator a node's code fails, and the interleaving ends just before that: {steering.failed}"
+        )
     lines.append(
-        f"the order was kept in {steering.kept:,} of {steering.turns:,} steps ({steering.share_kept:.1%}), on "
-        f"{steering.hosts} processes; {steering.alike:,} of {steering.messages:,} delivered messages "
-        "were identical to the simulator's"
+        f"the interleaving was kept in {steering.kept:,} of {steering.turns:,} steps ({steering.share_kept:.1%}), on "
+        f"{steering.hosts} processes; {steering.alike:,} of {steering.messages:,} delivered messages were identical "
+        "to the simulator's"
     )
     lines += [f"not kept: {missed}" for missed in steering.missed[:SHOWN]]
     if len(steering.missed) > SHOWN:

@@ -30,7 +30,7 @@ from splitbrain.experiments.views.terminal.run_view import GREEN, RED, YELLOW
 @click.command
 @experiment_argument
 @click.option("--set", "sets", multiple=True, metavar="NAME=VALUE", help="Replace one of the file's inputs.")
-@click.option("--prices", help="Use this price list instead of the file's; see reference/planning.md in the manual.")
+@click.option("--prices", help="Use this price list instead of the file's; see guides/planning.md in the manual.")
 @store_option
 @answering
 def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> Answer:

@@ -23,7 +23,7 @@ def timed_run_of(target: str) -> str:
     """For a target that has an order: the file of the timed run that it was made of, or else the target."""
     if not os.path.isfile(timed := timed_path(Path(target))):
         return target
-    warn(f"{target} has an order, so this uses the timed run that it was made of, {timed}")
+    warn(f"{target} holds an interleaving (`order`), so this uses the timed run that it came from, {timed}")
     # The command reports a file that is invalid or passes, and can use one that is not shrunk.
     with suppress(DoesNotFail, OutOfBudget, InvalidFile, OSError, UnicodeError, yaml.YAMLError):
         _shrink_once(timed)

@@ -74,27 +74,36 @@ _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=
     type=click.Choice(("recovery", "expect")),
     default="recovery",
     show_default=True,
-    help="What a trigger must not break: the recovery, or the file's expectations and checks.",
+    help="What the trigger must not break: the system's recovery, or the file's expectations and checks.",
 )
 @click.option(
-    "--trigger", metavar="PATH[=MILDEST..WORST]", help="The size that is varied, such as chaos.0.surge.factor=1..20."
+    "--trigger",
+    metavar="PATH[=MILDEST..WORST]",
+    help="The setting to vary and its range, such as chaos.0.surge.factor=1..20.",
 )
 @click.option("--seeds", type=WholeNumber(1, 100), help=f"Seeds of each case: {SEEDS}, or with --by expect the file's.")
 @click.option("--variant", multiple=True, help="With --by expect, search this variant only; may be repeated.")
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
 @click.option("--combined", is_flag=True, help="Try every combination of the matrix, not one change at a time.")
-@click.option("--every-size", is_flag=True, help="Try every size, to find worse ones that do no harm.")
-@click.option("--confirm", is_flag=True, help="Run a size on each side of the tipping point on Ray, too.")
-@click.option("--open", "show", is_flag=True, help="Open the page in the browser.")
+@click.option(
+    "--every-size",
+    is_flag=True,
+    help="Try every size, to find larger triggers from which the system recovers after all.",
+)
+@click.option("--confirm", is_flag=True, help="Also run one size below the tipping point and one above it on Ray.")
+@click.option("--open", "show", is_flag=True, help="Open the report in the browser.")
 @current_code_option
 @store_option
 @answering
 def tip(file: Path, store: Path, **options: Any) -> Answer:
-    """Find the smallest trigger that stops a recovery or breaks a limit.
+    """Find the smallest trigger that prevents recovery or breaks a limit.
 
-    The trigger is a step of the file's `chaos:`. Its length there is the largest that is tried. Each value of the
-    file's `matrix:` is tried by itself, and the change that moves the tipping point most is named.
-    The result holds for the sizes, seeds and durations that were run; the map shows which sizes those are.
+    The trigger is a step of the file's `chaos:`, and its length in the file is the largest that is tried. The smallest
+    size from which the system does not recover is the tipping point. Each value of the file's `matrix:` is tried
+    separately, and the output names the change that moves the tipping point most. The result holds only for the sizes,
+    seeds and durations that were run.
 
     With --by expect it finds each design's breaking point: the size at which `splitbrain run` of that design is no
     longer ok, and what fails there. The trigger is a number in a fault or a workload, by default the length of the
@@ -250,7 +259,7 @@ def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str
         last["duration"] = f"{base.longest_ns[number] / 1e9:.12g}s"
     for path, text in ({path: text for path, text in sets.items() if path not in (*last, "seed")} | last).items():
         words += ["--set", f"{path}={text}"]
-    title = "Run what it comes back late from" if base.is_late else "Run what it does not come back from"
+    title = "Run a case that recovers late" if base.is_late else "Run a case that does not recover"
     return {title: shlex.join(words)}
 
 
@@ -274,7 +283,7 @@ def _confirmed(tipping: TippingSearch, outcome: Outcome, store: Path) -> list[Co
 
     if outcome.cases[0].is_down:
         raise BadRequest(
-            "--confirm: there is no tipping point, because clients are not served without the trigger either"
+            "--confirm: there is no tipping point, because requests are not answered on time without the trigger either"
         )
     return confirm(tipping, first_tipping(outcome.cases[0].tried[0], len(outcome.sizes)), store)
 

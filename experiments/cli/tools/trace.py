@@ -38,8 +38,8 @@ SUFFIXES = {"chrome": ".json", "otlp": ".jsonl"}
     type=click.Path(path_type=Path, dir_okay=False),
     help="The file; default: standard output, or trace-RUN.json if that is a terminal.",
 )
-@click.option("--from", "begin", metavar="TIME", help="Leave out what happened before, such as 10s after the start.")
-@click.option("--until", "end", metavar="TIME", help="Leave out what happened after.")
+@click.option("--from", "begin", metavar="TIME", help="Leave out events before this time of the run, such as 10s.")
+@click.option("--until", "end", metavar="TIME", help="Leave out events after this time of the run.")
 @click.option(
     "--why",
     "percentile",
@@ -150,7 +150,7 @@ class Export:
         omissions.count("unfinished_calls", calls, "calls without a span, since they were open at the trace's end")
         if self.form == "otlp":
             omissions.count("lost_messages", items.lost, "messages that were not handled, which --to chrome shows")
-            cut = f"spans that fit no request, whose texts are cut to {otlp.MAX_TEXT_LENGTH:,} characters"
+            cut = f"spans that fit no request, whose strings are cut to {otlp.MAX_TEXT_LENGTH:,} characters"
             omissions.count("truncated_spans", self.writer.truncated, cut)
 
     def __str__(self) -> str:

@@ -22,7 +22,7 @@ from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 @click.command
 @click.argument("target", required=False)
-@click.option("--trust", is_flag=True, help="For a stored run: execute its code without asking in the browser.")
+@click.option("--trust", is_flag=True, help="For a stored run, execute its code without asking in the browser.")
 @click.option(
     "--port",
     type=WholeNumber(0, 65535),
@@ -34,7 +34,7 @@ from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 def ui(target: str | None, *, trust: bool, port: int | None, no_open: bool, store: Path, as_json: bool) -> None:
     """Browse and compare runs in a browser, or step through one.
 
-    It listens on 127.0.0.1 until Ctrl-C, and answers only a browser that has opened the address that it prints.
+    It listens on 127.0.0.1 until Ctrl-C, and responds only to a browser that has opened the address that it prints.
 
     TARGET is a simulated run, a counterexample or an experiment file. The debugger opens it at its violation.
 

@@ -33,11 +33,15 @@ from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 @click.command(name="why")
 @click.argument("target", metavar="[NAME]", required=False)
-@click.option("--variant", multiple=True, help="Only this variant, or that of the cell.")
-@click.option("--scenario", multiple=True, metavar="NAME[@PLACE]", help="The cell; default: at its worst place.")
-@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Change a value of the file, as in `run`.")
+@click.option("--variant", multiple=True, help="Analyse only this variant.")
+@click.option(
+    "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Analyse this scenario; by default at its worst target."
+)
+@click.option(
+    "--set", "sets", multiple=True, metavar="PATH=VALUE", help="Override one value of the file; may be repeated."
+)
 @click.option("--no-changes", is_flag=True, help="Stop after the table: skip the reruns that try changes.")
-@click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core.")
+@click.option("--jobs", type=WholeNumber(1), help="The number of parallel runs; by default one per core.")
 @current_code_option
 @store_option
 @answering
@@ -51,12 +55,12 @@ def why(
     no_changes: bool = False,
     jobs: int | None = None,
 ) -> Answer:
-    """Measure which step hurt: repeat a run without each. Then try changes that may reduce the harm.
+    """Repeat a run without each step to measure its impact. Then try changes that may reduce the impact.
 
-    NAME is any that `show` takes, by default the last group; or a plan.json, or an experiment file, with its
-    ending if runs have its name. Each design gets a table, over at most five seeds; changes are tried for the first.
-    In a table of scenarios it answers for one cell, by default the worst of a stored one. Its runs are simulated, and
-    not stored.
+    NAME is anything that `show` takes, by default the last group. It may also be a plan.json or an experiment file;
+    include the file's extension if stored runs have the same name. Each design gets a table over at most five seeds,
+    and changes are tried for the first design. With scenarios, one result is analysed, by default the worst one of a
+    stored group. The runs are simulated, and not stored.
 
     \b
     splitbrain run raft-under-partition

@@ -31,11 +31,11 @@ from splitbrain.experiments.views.terminal.output import Answer
 
 FAULTS = "under faults"
 NOT_TESTED = "a step was not tested"
-NO_HARM = "there is no harm to reduce"
+NO_HARM = "there is no impact to reduce"
 NO_FILE = "that needs the experiment file that gives this run today; `new NAME --from RUN` writes one for `why`"
 NOT_WANTED = "--no-changes was given"
 NO_RERUN = "a rerun of the unchanged design ended with an error"
-NO_ALTERNATIVE = "no known alternative concerns this harm"
+NO_ALTERNATIVE = "no known alternative concerns this impact"
 HOW_TO_TRY = "To try a change, add its --set line to your `splitbrain run`."
 NONE_OFFERED = "None of these changes is shown to help safely."
 
@@ -121,7 +121,7 @@ def _advice_lines(advice: Advice, design: Design, width: int) -> Iterator[Text |
         elif trial.is_offered:
             yield f"  {_options(design.sets_for(trial.values))}"
         elif trial.verdict and trial.verdict.gains:
-            yield "  not advised: it is not shown to reduce this harm"
+            yield "  not advised: it is not shown to reduce this impact"
     yield ""
     yield from (Text(line, "dim") for note in notes.texts for line in wrapped(note, width, " " * 4))
     if not checks_losses(advice.unchanged.harms.runs):

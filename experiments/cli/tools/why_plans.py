@@ -23,7 +23,7 @@ from splitbrain.experiments.run.trial import why_not_repeated
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.terminal.output import warn
 
-CHOOSE_CELL = "choose a cell with --scenario, or run it and give `why` the group"
+CHOOSE_CELL = "choose a result with --scenario, or run it and give `why` the group"
 
 
 def is_about_cell(runs: Sequence[StoredRun], changes: Changes) -> bool:
@@ -114,7 +114,9 @@ def _selector(plan: Plan) -> str:
 def _require_repeatable(plan: Plan, target: str) -> None:
     require(plan, "repeat", "why", "run it with and without a fault as variants, and use `splitbrain compare`")
     if plan.order is not None:
-        raise BadRequest(f"{target} has an order, not a schedule of faults; `splitbrain replay` shows its steps")
+        raise BadRequest(
+            f"{target} holds an interleaving (`order`), not a schedule of faults; `splitbrain replay` shows its steps"
+        )
     if not plan.chaos:
         remedy = CHOOSE_CELL if scenario_of(plan) else "there is nothing to leave out"
         raise BadRequest(f"{target} has no fault in its schedule; {remedy}")

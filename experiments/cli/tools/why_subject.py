@@ -41,7 +41,7 @@ def of_run(plan: Plan, target: str, store: Path, changes: Changes, reruns: Rerun
     file = folder / EXPERIMENT if folder else experiment_file(Path(target))
     subject = _subject(plan, HarmCell((Statement(NO_RERUN, "unknown"),)), file, None if folder else overrides(changes))
     plans = subject.design.plans if subject.design else None
-    measured = measure(plans or Plans(plan), [plan.seed], reruns, "to find its harms")
+    measured = measure(plans or Plans(plan), [plan.seed], reruns, "to find its impact")
     return subject._replace(cell=measured.faulty) if measured else subject
 
 
@@ -74,7 +74,7 @@ def _of_file(file: Path, changes: Changes, reruns: Reruns) -> Subject:
     _, every = load_changed(file, replace(changes, scenario=None))
     plans = [one for one in every if one in chosen or is_calm_for(one, chosen[-1])]
     runs = []
-    for ended in reruns.of(plans, "the scenario at each of its places"):
+    for ended in reruns.of(plans, "the scenario at each of its targets"):
         if isinstance(ended, Exception):
             raise ended
         runs.append(ended)
@@ -93,7 +93,7 @@ def _subject(plan: Plan, cell: HarmCell, file: Path | None, sets: Mapping[str, s
     title = design_of(plan)
     if scenario := scenario_of(plan):
         title += f", {title_at(row_title([plan]), scenario.place)}"
-        title += f" (not all of its {scenario.places_in_all:,} places were tried)" * bool(scenario.places_in_all)
+        title += f" (not all of its {scenario.places_in_all:,} targets were tried)" * bool(scenario.places_in_all)
     if reason := why_no_changes(plan):
         return Subject(title, cell, None, reason, plan=None if why_not_repeatable(plan) else plan)
     # A stored run's copy must not be a link, as in `plans_of`.

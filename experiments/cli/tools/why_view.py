@@ -28,7 +28,9 @@ from splitbrain.experiments.views.tables.text_table import TextTable
 from splitbrain.experiments.views.terminal.fitting import print_lines
 
 ALIKE_TIMES = 0.8  # if some users had a lower share of the longest time without answers, the entry is a range
-SLOW_NOTE = "Slow answers took at least twice their usual time, as in an outage; their wait is their median."
+SLOW_NOTE = (
+    "Slow requests took at least twice their latency without faults, as in an outage; the time shown is their median."
+)
 
 
 def print_tables(out: Console, tables: dict[str, WhyTable]) -> None:

@@ -66,7 +66,7 @@ def on_best_clock(plan: Plan, run: Callable[[Plan, str | None], T]) -> T:
         return run(with_clock(plan, "virtual"), None)
     except CannotStep as error:
         if plan.order is not None:
-            raise CannotStep(error.reason, "an order needs virtual time, so leave it out") from error
+            raise CannotStep(error.reason, "`order` needs virtual time, so leave it out") from error
         if clock_faults:
             raise CannotStep(error.reason, f"{clock_faults[0]} needs virtual time, so leave it out") from error
         note = f"the run was done in real time, because the program can't run in virtual time: {error.reason}"

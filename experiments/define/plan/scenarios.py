@@ -107,4 +107,6 @@ def table_estimate(plans: Sequence[Plan]) -> str:
     if (limit := min(FEW_PLACES, max(cells.values()) // 2)) < 2:
         return size
     fewer = sum(min(count, limit) for count in cells.values())
-    return f"{size}; --set scenarios.{MAX_PLACES}={limit} tries each failure at {limit} places, in about {fewer:,} runs"
+    return (
+        f"{size}; --set scenarios.{MAX_PLACES}={limit} tries each failure at {limit} targets, in about {fewer:,} runs"
+    )

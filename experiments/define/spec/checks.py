@@ -108,7 +108,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
 def _systems(file: ExperimentFile) -> Iterator[Finding]:
     """Check that the file has either one system, or services with one system each."""
     if file.system is not None and file.services is not None:
-        yield ("system",), "system and services say the same thing in two ways; leave one out"
+        yield ("system",), "`system` and `services` are alternatives; leave one out"
     elif file.services is not None:
         for name, service in file.services.items():
             yield from _system(service, ("services", name))
@@ -128,7 +128,7 @@ def _system(choice: Any, here: Path) -> Iterator[Finding]:
         yield here, f"name exactly one system; {'here are ' + ' and '.join(names) if names else there_are}"
         return
     if choice.with_ is not None and choice.use is None:
-        yield (*here, "with"), f"with goes with use; write the settings of {names[0]} under its name"
+        yield (*here, "with"), f"`with` goes with `use`; write the settings of {names[0]} under its name"
     if choice.mutant is not None and choice.use is None:
         yield (*here, "mutant"), f"this mutant goes with use; that of {names[0]} belongs in its settings"
     try:
@@ -172,7 +172,7 @@ def _times(file: ExperimentFile) -> Iterator[Finding]:
     if file.seed[0] + file.repeat > 1 << 63:
         yield ("seed",), f"seeds count up from {file.seed[0]}, and the last of them lies beyond {(1 << 63) - 1}"
     if len(file.seed) > 1 and file.repeat > 1:
-        yield ("repeat",), "a list of seeds says how many runs there are; leave repeat out"
+        yield ("repeat",), "a list of seeds sets the number of runs; leave repeat out"
 
 
 def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterator[Finding]:
@@ -277,7 +277,7 @@ def _unrecorded(file: ExperimentFile) -> Iterator[Finding]:
     for number, name in enumerate(checks_of(file)):
         checker = CHECKERS.get(split_check_name(name)[0])
         if checker is not None and left_out.intersection(checker.events):
-            yield ("check", number), f"{name} reads more events than record: history keeps; take record: events"
+            yield ("check", number), f"{name} reads more events than record: history keeps; use record: events"
 
 
 def _expectation(
@@ -338,7 +338,7 @@ def _claim(
         yield from _check_shown_by(path, claim, file)
         return
     if not claim.metric or not values:
-        yield path, "say what measures it: metric and figure, metric and at_least or at_most, or shown_by"
+        yield path, "say how to measure it: metric and figure, metric and at_least or at_most, or shown_by"
         return
     try:
         reference = expect.reference(claim.metric, own)
@@ -377,7 +377,7 @@ def _check_shown_by(path: Path, claim: ClaimFile, file: ExperimentFile) -> Itera
     if claim.verdict != "holds":
         yield (
             (*path, "verdict"),
-            "a claim with shown_by must have the verdict holds; reword the claim to say what the run shows",
+            "a claim with shown_by must have `verdict: holds`; reword the claim to say what the run shows",
         )
 
 

@@ -22,7 +22,7 @@ from splitbrain.experiments.text.decoding import decoded, undecodable
 MAX_BYTES = 1_000_000
 MAX_DEPTH = 24
 MAX_VALUES = 200_000  # with each alias counted as often as it is used
-TOO_DEEP = f"values are nested more than {MAX_DEPTH} deep, aliases unfolded"
+TOO_DEEP = f"values are nested more than {MAX_DEPTH} deep, with aliases expanded"
 BLANK = "it has no value; write one, or leave the key out (null is the value none)"
 Scalar: TypeAlias = str | int | float | bool | None
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -134,9 +134,9 @@ def parse(text: str, file: str, *, may_be_list: bool = False) -> Tree:
         tree = reader.read(yaml.parse(text.replace("\u00a0", " "), Loader=_LOADER))
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 0
-        message = f"this is not valid YAML: {error.problem or error.context or 'it breaks off'}"
+        message = f"this is not valid YAML: {error.problem or error.context or 'it ends too early'}"
         if "cannot start any token" in message and "\t" in text.split("\n")[max(0, line - 1)]:
-            message = "a tab can't indent YAML; use blanks"
+            message = "a tab can't indent YAML; use spaces"
         if "cannot start any token" in message and "```" in text:
             message = "``` is not YAML; it frames examples on pages, so leave these lines out"
         raise InvalidFile([Problem(file, line, reader.path(), message)]) from error
@@ -253,7 +253,7 @@ class _Reader:
             match event:
                 case yaml.DocumentStartEvent():
                     if self.root is not None:
-                        self._refuse(event, "there is a second document behind ---; a file holds one experiment")
+                        self._refuse(event, "there is a second document after ---; a file holds one experiment")
                 case yaml.AliasEvent():
                     self._take(self._alias(event), event)
                 case yaml.ScalarEvent():
@@ -282,7 +282,7 @@ class _Reader:
     def _count(self, event: Any, values: int = 1) -> None:
         self.values += values
         if self.values > MAX_VALUES:
-            self._refuse(event, f"the file holds more than {MAX_VALUES:,} values, aliases unfolded")
+            self._refuse(event, f"the file holds more than {MAX_VALUES:,} values, with aliases expanded")
 
     def _refuse(self, event: Any, message: str) -> None:
         raise InvalidFile([*self.problems, Problem(self.file, self._mark(event).line, self.path(), message)])

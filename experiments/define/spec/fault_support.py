@@ -90,7 +90,7 @@ def why_no_failpoints(file: ExperimentFile) -> str | None:
     """Why a file's servers can't be stopped at a system call; None if they can."""
     for system in systems_of(file).values():
         if not is_real(system):
-            return f"only real servers can be stopped at a system call, and {short_name(system.name)} is none"
+            return f"only real servers can be stopped at a system call, and {short_name(system.name)} is not one"
         if getattr(system.settings, "clock", None) != "virtual":
             return "only in virtual time can a server be stopped at a system call; set `clock: virtual`"
         if not getattr(system.settings, "strict_files", False):

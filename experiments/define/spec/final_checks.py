@@ -42,7 +42,7 @@ def _wrong_calls(file: ExperimentFile, workload: NamedWorkload) -> Iterator[str]
         yield f"{name}.final_calls must return calls, but fails with {type(error).__name__}: {error}{where}"
         return
     if wrong := [call for call in calls if not isinstance(call, Call) or not isinstance(call.key, str)]:
-        yield f"{name}.final_calls gives {wrong[0]!r}; give Call(function, key, value), with a text as the key"
+        yield f"{name}.final_calls gives {wrong[0]!r}; give Call(function, key, value), with a string as the key"
     elif len(calls) > most:
         made = f"{name} has more than {most:,} final calls, each for {servers:,} servers"
         yield f"{made}; the limit is {MAX_FINAL_READS:,} final reads, so use fewer keys"

@@ -57,7 +57,7 @@ def _of_heal(path: Path, step: Any) -> Iterator[Finding]:
     heal_path = (*path, "random", "heal")
     if _is_fault(step):
         if isinstance(step.until, int):
-            yield (*path, "until"), "random: {heal: ...} says how long already; to stop the injections, write end"
+            yield (*path, "until"), "random: {heal: ...} already sets the length; to stop the injections, write end"
     elif not has_endless_fault(step):
         yield heal_path, "each step here has its own end, so heal only lengthens the gaps; leave out heal, or the ends"
 

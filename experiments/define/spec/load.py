@@ -389,7 +389,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         raise InvalidFile([tree.problem(("extends",), message)])
     if base.resolve() in chain or len(chain) >= MAX_EXTENDED:
         cycle = " -> ".join(file.name for file in (*chain, base))
-        raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {cycle}")])
+        raise InvalidFile([tree.problem(("extends",), f"files extend one another in a cycle: {cycle}")])
     # A description may state results, which this file's changes may refute.
     inherited = overrides.without(read_extended(base, chain), ("description",))
     tree = overrides.merged(inherited, overrides.without(tree, ("extends",)))

@@ -12,7 +12,7 @@ TYPE_NAMES: dict[type, str] = {
     int: "a whole number",
     float: "a number",
     bool: "true or false",
-    str: "a text",
+    str: "a string",
     list: "a list",
     dict: "a mapping",
 }
@@ -126,7 +126,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     if near := meanings(key, known) or same_or_mistyped(key, known):
         return f"unknown key {key!r}; did you mean {' or '.join(near)}?"
     if "_".join(parts_of(key)) in _SYNC_SWITCHES and ("sync_every" in known or above[-1:] == ["raft"]):
-        remedy = "to answer before the sync, write sync_every: 1s" if "sync_every" in known else SKIPPED_SYNCS
+        remedy = "to respond before the sync, write sync_every: 1s" if "sync_every" in known else SKIPPED_SYNCS
         return f"unknown key {key!r}; {remedy}"
     if above[:1] == ["chaos"] and (keys := _fault_keys(key, above, known)):
         return f"unknown key {key!r}; {keys}"

@@ -75,7 +75,7 @@ def _few_keys(file: ExperimentFile) -> Iterator[Finding]:
         path, with_keys = (*workloads[0].path, "keys"), f"with {counted(keys, 'key')}"
         shards, servers = system.settings._shards(regions[service]), len(regions[service])
         if keys < keys_to_reach(shards) and _measures_faults(file):
-            problem = "what a fault does depends on where they happen to lie, which is the same for every seed"
+            problem = "what a fault does depends on where they happen to be stored, which is the same for every seed"
             yield path, f"{with_keys} on {servers:,} servers, {problem}; write keys: {ENOUGH_KEYS * servers}"
         elif hasattr(system.settings, "misfit_of_keys") and (problem := system.settings.misfit_of_keys(keys)):
             yield path, f"{with_keys} {problem}"

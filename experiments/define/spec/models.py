@@ -58,7 +58,10 @@ _Servers: TypeAlias = Annotated[int, msgspec.Meta(le=MAX_NODES)]
 OWN_SYSTEM: dict[str, Any] = {
     "use": (str | None, key(default=None, description="a system of your own: path/to/file.py:ClassName")),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings")),
-    "mutant": (str | None, key(default=None, description="a wrong variant of it, which runs in its place")),
+    "mutant": (
+        str | None,
+        key(default=None, description="a deliberately faulty version of the system, to run in its place"),
+    ),
 }
 OWN_WORKLOAD: dict[str, Any] = {
     "use": (
@@ -66,13 +69,20 @@ OWN_WORKLOAD: dict[str, Any] = {
         key(default=None, description="one of your own: path/to/file.py:ClassName"),
     ),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings; optional")),
-    "service": (str | None, key(default=None, description="the service that its clients call; else the first one")),
+    "service": (
+        str | None,
+        key(default=None, description="the service that its clients call; by default the first one"),
+    ),
 }
 LISTED_WORKLOAD: dict[str, Any] = {
     "name": (str | None, key(default=None, pattern=NAME)),
     "keyspace": (
         str | None,
-        key(default=None, pattern=NAME, description="workloads with the same keyspace share their keys; else its name"),
+        key(
+            default=None,
+            pattern=NAME,
+            description="workloads with the same keyspace share their keys; by default the workload's name",
+        ),
     ),
 }
 
@@ -80,9 +90,11 @@ LISTED_WORKLOAD: dict[str, Any] = {
 class CpuFile(FileModel):
     """The CPU time that a server needs to handle a message. Each core handles one message at a time."""
 
-    message: Duration = key(default=0, description="for each message", written="0s")
-    byte: Duration = key(default=0, description="for each byte of it, encoded", written="0s")
-    request: Duration = key(default=0, description="more for each request of a client or a service", written="0s")
+    message: Duration = key(default=0, description="CPU time for each message", written="0s")
+    byte: Duration = key(default=0, description="CPU time for each byte of the encoded message", written="0s")
+    request: Duration = key(
+        default=0, description="extra CPU time for each request from a client or a service", written="0s"
+    )
     cores: int = key(default=1, ge=1, le=1024, description="messages that a server works on at once")
 
     def model(self) -> CpuModel:
@@ -93,27 +105,32 @@ class CpuFile(FileModel):
 class ClusterFile(FileModel):
     """The keys of `cluster:` that files write differently from the fields of `ClusterSettings`."""
 
-    nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="servers, all in one region")
+    nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="the number of servers, all in one region")
     regions: dict[str, _Servers] | None = key(
-        default=None, description="servers in each region or zone, or a list for one each; instead of nodes"
+        default=None,
+        description="the number of servers in each region or zone, or a list for one each; replaces `nodes`",
     )
     latency: Latency | None = key(
-        default=None, description="how long messages travel; else lan, or aws-2025 with regions"
+        default=None, description="the network latency; by default lan, or aws-2025 with regions"
     )
-    inside_region: Duration | None = key(default=None, description="round trip inside each region; else the profile's")
-    disk_throughput: Bandwidth | None = key(default=None, description="bytes a second that a sync writes")
+    inside_region: Duration | None = key(
+        default=None, description="the round trip inside each region; by default the profile's"
+    )
+    disk_throughput: Bandwidth | None = key(default=None, description="how fast a sync writes to disk")
     cpu: CpuFile | None = key(default=None, description="CPU time to handle a message; by default none")
     capacity: CapacityFile | None = key(
         default=None,
-        description="a file that `splitbrain calibrate` wrote: on the simulator all hosts share such a machine",
+        description="a file from `splitbrain calibrate`; simulated servers then share one such machine",
     )
-    bandwidth: Bandwidth | None = key(default=None, description="of each server's network card; else unlimited")
+    bandwidth: Bandwidth | None = key(
+        default=None, description="the speed of each server's network card; by default unlimited"
+    )
     density: int | None = key(
         default=None,
         ge=1,
         le=MAX_WHOLE,
-        description="servers per Ray actor; else 1 for up to 16 servers, and more share 16 actors, or on a cluster "
-        "one for each core",
+        description="servers per worker process on Ray; by default 1, and over 16 servers share 16 processes, or one "
+        "per core of a Ray cluster",
     )
 
 
@@ -145,11 +162,13 @@ def cluster_model() -> type[ClusterFile]:
 class ServiceFile(FileModel):
     """One of several services: where its servers are. The keys for its system are added from the tables."""
 
-    nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="its servers, all in one region; else 1")
+    nodes: int | None = key(
+        default=None, ge=1, le=MAX_NODES, description="the number of its servers, all in one region; by default 1"
+    )
     regions: dict[str, _Servers] | None = key(
         default=None, description="its servers in each region or zone; instead of nodes"
     )
-    cpu: CpuFile | None = key(default=None, description="its servers' CPU time per message; else the cluster's")
+    cpu: CpuFile | None = key(default=None, description="its servers' CPU time per message; by default the cluster's")
     groups: int | None = key(
         default=None,
         ge=1,
@@ -168,25 +187,28 @@ class ClaimFile(FileModel):
     id: str = key(pattern=NAME, description="the claim's number, such as C19")
     says: str = key(description="the statement, in short")
     kind: Literal["text", "beyond", "other-inputs"] = key(
-        default="text", description="it is part of the claim; it is a further check; or it has other assumptions"
+        default="text",
+        description="text: part of the claim; beyond: a further check; other-inputs: under other assumptions",
     )
     headline: bool = key(default=False, description="whether it decides the claim's headline in `splitbrain claims`")
-    metric: str = key(default="", description="what measures it, with labels; variant.metric where there are variants")
+    metric: str = key(default="", description="the metric that measures it, with labels; with variants, variant.metric")
     figure: Figure | None = key(default=None, description="the claimed value, with its unit")
     at_least: Figure | None = key(default=None, description="a lower bound for every run, instead of `figure`")
     at_most: Figure | None = key(default=None, description="an upper bound for every run, instead of `figure`")
-    shown_by: str = key(default="", description="the line of `expect` that says the same, instead of metric and figure")
-    measures: str = key(default="", description="what the value is a value of, in words; else the metric's name")
-    input: str = key(default="", description="the settings that determine the value, or that are other assumptions")
+    shown_by: str = key(default="", description="the line of `expect` that tests it, instead of `metric` and `figure`")
+    measures: str = key(default="", description="what is measured, in words; by default the metric's name")
+    input: str = key(
+        default="", description="the settings that determine the value, or that differ from the claim's assumptions"
+    )
     within: Share = key(
         default=0.1,
-        description="how far the measured median may be off, as a share of `figure`",
+        description="how far the measured median may differ from `figure`",
         written="10%",
     )
     verdict: Literal["holds", "disagrees", "unjudged"] = key(
-        default="holds", description="the expected verdict; if the measurement gives another, the file is not ok"
+        default="holds", description="the expected result; any other result fails the file"
     )
-    because: str = key(default="", description="why it disagrees")
+    because: str = key(default="", description="why the measurement disagrees")
 
 
 class OptionsFile(FileModel):
@@ -198,21 +220,21 @@ class OptionsFile(FileModel):
 class LinearizableFile(OptionsFile):
     """The options of the linearizability checker."""
 
-    model: str | None = key(default=None, description="the model to check against; else the workload's model")
+    model: str | None = key(default=None, description="the model to check against; by default the workload's model")
 
 
 class ConsistencyFile(OptionsFile):
     """The options of a checker of transactions."""
 
     consistency: list[str] | None = key(
-        default=None, description="the isolation levels that must hold, by Elle's names; else strict-serializable"
+        default=None, description="the isolation levels that must hold, by Elle's names; by default strict-serializable"
     )
 
 
 class WithinFile(OptionsFile):
     """The options of a checker that allows some time."""
 
-    within: Duration = key(description="how long it may take")
+    within: Duration = key(description="the checker's time bound")
 
 
 class CheckFile(FileModel):
@@ -220,7 +242,9 @@ class CheckFile(FileModel):
 
     use: str | None = key(default=None, description="a check of your own: path/to/file.py:function")
     any_order: bool | None = key(
-        default=None, description="with use: it holds whatever the delays and wherever a run ends, so it judges orders"
+        default=None,
+        description="with use: the check holds for any delays and wherever a run ends, so it also applies to "
+        "interleavings",
     )
 
 
@@ -228,27 +252,28 @@ class HuntFile(FileModel):
     """Settings for `splitbrain hunt`; a plain run ignores them."""
 
     vary: dict[str, list[Any]] = key(
-        default={}, max_length=MAX_VARIED, description="dotted paths with the values that are drawn from for each run"
+        default={}, max_length=MAX_VARIED, description="dotted paths, each with the values from which a run draws one"
     )
     calm: Duration = key(
         default=0,
-        description="the last part of the run, in which all faults are over; if left out, added for liveness",
+        description="the recovery phase: the last part of the run, without faults; added for `liveness` if not set",
         written="0s",
     )
     outside: list[Any] = key(
         default=[], max_length=MAX_VARIED, description="faults without a time, one of which may outlast `calm`"
     )
     answers: list[str] = key(
-        default=[], max_length=MAX_VARIED, description="conditions such as leader changes, that trigger drawn faults"
+        default=[], max_length=MAX_VARIED, description="conditions that trigger random faults, such as leader changes"
     )
     themes: list[str] = key(
         default=[],
         max_length=MAX_VARIED,
-        description="adversaries, such as topple + reorganise; each run has one of these lines and no other faults",
+        description="combinations of adversaries, such as topple + reorganise; each run uses one, and no other faults",
     )
     sometimes: list[str] = key(
         default=[],
-        description='lines such as elections >= 2 or node logs "TEXT" that some run must meet, or the hunt names them',
+        description='conditions that some run must meet, such as elections >= 2 or node logs "TEXT"; the hunt reports '
+        "those that none met",
     )
 
 
@@ -257,8 +282,7 @@ class FinalFile(FileModel):
 
     wait: Duration | None = key(
         default=None,
-        description="the time without faults and operations before the reads; by default what the system needs to "
-        "settle, from 10s to 2m",
+        description="the idle time before the reads; by default what the system needs to settle, from 10s to 2m",
     )
     timeout: Duration = key(
         default=30 * SECOND, description="how long all final reads may take, with their retries", written="30s"
@@ -280,7 +304,7 @@ class OrderStepFile(FileModel):
     sync: str | None = key(default=None, description="a server whose disk was stalled")
     cut: str | None = key(default=None, description="a node whose link with `to` loses all messages, both ways")
     heal: str | None = key(default=None, description="a node whose link with `to` was cut")
-    wait: Duration | None = key(default=None, description="time passes, and all that falls due is late")
+    wait: Duration | None = key(default=None, description="time passes, and everything scheduled in it is delayed")
     from_: str | None = key(default=None, alias="from", description="a message's sender; a request's client, else c1")
     to: str | None = key(default=None, description="the receiver of a message or a request; a link's other end")
     nth: int = key(default=1, ge=1, le=MAX_WHOLE, description="which message of this name on this link")
@@ -295,11 +319,9 @@ class ExperimentFile(FileModel):
     name: str = key(pattern=NAME, description="the experiment's name: letters, digits, dots, dashes")
     description: str = key(default="", description="what the experiment shows, in a sentence")
     cluster: ClusterFile = key(description="where the nodes are, and the network between them")
-    system: Any = key(default=None, description="what runs on the servers: a name and its settings")
-    services: Any = key(
-        default=None, description="several systems that call one another, each with a name; replaces system"
-    )
-    workload: Any = key(default=None, description="what clients do: names and their settings, or a list of these")
+    system: Any = key(default=None, description="the system that runs on the servers")
+    services: Any = key(default=None, description="several systems that call one another; replaces `system`")
+    workload: Any = key(default=None, description="what the clients do")
     duration: Duration = key(description="how long the run lasts, without a final phase")
     warm_up: Duration = key(
         default=0,
@@ -307,41 +329,46 @@ class ExperimentFile(FileModel):
         written="0s",
     )
     final: FinalFile | None = key(
-        default=None, description="a phase after the duration: heal, wait, read all keys; implied by checks of losses"
+        default=None, description="a phase after `duration` that heals all faults, waits, and reads all keys"
     )
     seed: Seeds = key(
         default=(1,),
         description="the first run's seed, or a list with one for each run",
         written=1,
     )
-    repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs; their seeds count up")
-    chaos: Any = key(default=[], description="what is broken, and when: steps, a named mix, or both and more")
+    repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs, with consecutive seeds")
+    chaos: Any = key(default=[], description="the faults, and when they happen")
     max_affected: AFFECTED = key(
         default=None,
-        description="servers that may be down at once; else a minority for random steps and rollouts",
+        description="the most servers that may be down at once; by default a minority for random steps and rollouts",
     )
     order: list[OrderStepFile] | None = key(
         default=None,
         max_length=MAX_ORDER,
-        description="every step of the run, in place of chaos and latencies; hunts write it, and the run ends with it",
+        description="an interleaving, as hunts write it: every event of the run, in place of `chaos` and latencies; "
+        "the run ends with it",
     )
     order_after: int | None = key(
         default=None,
         ge=0,
         le=MAX_WHOLE,
-        description="the run is timed, with its chaos, for this many of the simulator's own steps; then order follows",
+        description="how many simulator events run normally, with `chaos`, before `order` takes over",
     )
     check: list[Any] = key(
-        default=[], description="checkers that must find the run valid; your own as path/to/file.py:function"
+        default=[], description="checkers that the run must pass; your own as path/to/file.py:function"
     )
     metrics: list[str] = key(default=[], description="metrics of your own, each as path/to/file.py:function")
-    expect: list[str] = key(default=[], description="what must hold, such as availability >= 95%")
+    expect: list[str] = key(default=[], description="conditions on the metrics and checks")
     crash_points: Literal["all"] | None = key(
-        default=None, description="all: run it again for each disk write, crash there, and check each of these runs"
+        default=None, description="repeat and check the run once for each disk write, with a crash at that write"
     )
-    record: RecordLevel = key(default="events", description="how much is recorded; each includes those before")
-    hunt: HuntFile = key(default=HuntFile(), description="what a hunt varies, and what it must have seen")
-    claim: list[ClaimFile] = key(default=[], max_length=MAX_CLAIMS, description="what a text claims")
+    record: RecordLevel = key(
+        default="events", description="how much is recorded; each level includes the earlier ones"
+    )
+    hunt: HuntFile = key(default=HuntFile(), description="what a hunt varies, and what it must cover")
+    claim: list[ClaimFile] = key(
+        default=[], max_length=MAX_CLAIMS, description="published claims that the experiment tests"
+    )
     size: SizeFile | None = key(
         default=None, description="the resources needed, as formulas that `splitbrain size` prints"
     )
@@ -349,11 +376,12 @@ class ExperimentFile(FileModel):
         default=REVISION,
         ge=FIRST_REVISION,
         le=REVISION,
-        description="leave it out: the revision of the emulator for which the file was written",
+        description="the revision of the emulator for which the file was written; leave it out",
     )
     safe_with_any_timing: bool | None = key(
         default=None,
-        description="safety does not depend on time, so an order may fire any pending timer; none: the classes decide",
+        description="whether safety is independent of timing, so that an interleaving may fire any pending timer; by "
+        "default the classes decide",
     )
 
     @classmethod

@@ -45,18 +45,21 @@ FURTHER_KEYS = {
 def check_order(file: ExperimentFile) -> Iterator[Finding]:
     """Errors in a file's order. The systems and workloads must be valid."""
     if file.order is None and file.order_after is not None:
-        yield ("order_after",), "there is no order to follow; add order, or leave order_after out"
+        yield ("order_after",), "there is no `order` to follow; add it, or leave `order_after` out"
     if file.order is None or (topology := topology_with_clients(file)) is None:
         return
     if (reason := why_no_order(SIMULATOR, kind_in(file))) is not None:
         yield ("order",), reason
     if file.order_after is not None and file.record in WITH_MESSAGES:
-        yield ("record",), "the order changes recorded arrival times; leave record out, `splitbrain ui` shows messages"
+        yield ("record",), "`order` changes recorded arrival times; leave record out, `splitbrain ui` shows messages"
     if file.order_after is None and file.cluster.model_dump()["transport"] == "tcp":
-        yield ("order",), "an order decides when each message arrives, so it can't go with transport: tcp"
+        yield (
+            ("order",),
+            ("an interleaving (`order`) decides when each message arrives, so it can't go with transport: tcp"),
+        )
     for key in ("chaos", "crash_points", "warm_up") if file.order_after is None else ("crash_points",):
         if getattr(file, key):
-            yield (key,), f"an order has all steps of its run; leave {key} out, or order"
+            yield (key,), f"`order` lists every event of the run; leave out either {key} or `order`"
     ids, workloads = _ids(topology), _workloads_of_clients(file)
     for number, step in enumerate(file.order):
         errors = list(_step_errors(step, ids, topology.server_count))
@@ -88,11 +91,16 @@ def check_order_fabric(file: ExperimentFile, fabric: str) -> Iterator[Finding]:
 def why_no_order(fabric: str, kind: SystemKind) -> str | None:
     """Why a run of this kind of system on this fabric can't follow an order; None if it can."""
     if (reason := kind.why_not("step", "an order", "this file")) is not None:
-        return f"{reason}; leave the order out, or choose a system in virtual time"
+        return f"{reason}; leave `order` out, or choose a system in virtual time"
     if kind.has_containers:
-        return "an order names single messages, and real servers exchange packets; write faults under `chaos` instead"
+        return (
+            "an interleaving (`order`) names single messages, and real servers exchange packets; write faults under "
+            "`chaos` instead"
+        )
     if fabric != SIMULATOR:
-        return f"only the simulator can follow an order, not {FABRIC_TABLE[fabric].title}; use --fabric {SIMULATOR}"
+        return (
+            f"only the simulator can follow an interleaving, not {FABRIC_TABLE[fabric].title}; use --fabric {SIMULATOR}"
+        )
     return None
 
 
@@ -136,7 +144,7 @@ def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> I
     try:
         msgspec.convert(step.value, Value)
     except msgspec.ValidationError:
-        yield ("value",), "a value is a number, a text, or a list of values"
+        yield ("value",), "a value is a number, a string, or a list of values"
 
 
 def order_of(file: ExperimentFile) -> tuple[OrderStep, ...] | None:

@@ -95,7 +95,10 @@ def _names(file: ExperimentFile) -> Iterator[Finding]:
         elif profile is not None and (name in profile.regions or name in zones):
             yield here, f"{name!r} is a region; rename the service"
         elif not SERVICE.fullmatch(name):
-            yield here, f"{name!r} can't name a service: use small letters, digits and dashes, a letter at both ends"
+            yield (
+                here,
+                (f"{name!r} can't name a service: use lower-case letters, digits and dashes, a letter at both ends"),
+            )
 
 
 def _misplaced_keys(file: ExperimentFile) -> Iterator[Finding]:

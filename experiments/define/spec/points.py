@@ -24,7 +24,7 @@ COMMON = BUILT_IN["common"]
 FOLDED = ("variants", "scenarios", "matrix")  # the keys that expand one file into several
 FIXED = ("name", *FOLDED, "extends", "repeat", "seed", "expect", "claim", "size", "defaults")
 """Keys that apply to the whole file; no variant may change them."""
-TO_CHANGE_ONE = "to change one all the same, write variants.NAME."
+TO_CHANGE_ONE = "to change one anyway, write variants.NAME."
 SET_BY_MATRIX = "the matrix sets it again; change the matrix, or leave it out with matrix=null"
 MAX_POINTS = 10_000
 MAX_UNFOLDED = 50_000_000  # values in all combinations; some 500 bytes each

@@ -25,7 +25,7 @@ def odd_preload(file: ExperimentFile) -> Iterator[Finding]:
     """The warnings for a valid file."""
     if _begins_with_order(file):
         for workload in _preloading(file):
-            yield (*workload.path, "preload"), "this has no effect, since the order has all requests of the run"
+            yield (*workload.path, "preload"), "this has no effect, since `order` lists all requests of the run"
     else:
         yield from _deletes_of_nothing(file)
 

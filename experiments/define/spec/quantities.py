@@ -107,10 +107,10 @@ def _share(text: Any) -> float:
         hint = _number_hint(text)
         if _is_number(text) and _PLAIN.fullmatch(cut(text).strip()) and 0 <= Fraction(str(text)) <= 1:
             hint = f"; did you mean {float(Fraction(str(text)) * 100):g}%?"
-        raise ValueError(f"{shown(text)} is not a share; write it as 5%{hint}")
+        raise ValueError(f"{shown(text)} is not a percentage; write it as 5%{hint}")
     value = _exact(match[1]) / 100
     if not 0 <= value <= 1:
-        raise ValueError(f"{cut(text)} lies outside 0%..100%")
+        raise ValueError(f"{cut(text)} is outside 0%..100%")
     _require_plain(text, match[1])
     return float(value)
 

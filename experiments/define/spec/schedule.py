@@ -97,7 +97,7 @@ def _affected(value: Any) -> Any:
         raise ValueError(beyond)
     if value in (None, "all", MINORITY) or (isinstance(value, int) and not isinstance(value, bool) and value >= 1):
         return value
-    raise ValueError(f"{shown(value)} is no limit; write a number of servers, minority or all")
+    raise ValueError(f"{shown(value)} is not a limit; write a number of servers, minority or all")
 
 
 AFTER: Any = read_as(
@@ -149,33 +149,44 @@ STEP_OTHERWISE = (
 """Fields of a `Step` that a file writes differently. All other fields are used directly as keys."""
 
 STEP_KEYS: dict[str, Any] = {
-    "name": (TEXT, key(default=None, pattern=NAME, description="what other steps and the records call it")),
-    "at": (TIME_OR_RANGE | None, key(default=None, description="inject it once, at this time")),
+    "name": (
+        TEXT,
+        key(default=None, pattern=NAME, description="a name by which other steps and the results refer to this step"),
+    ),
+    "at": (TIME_OR_RANGE | None, key(default=None, description="inject the fault once, at this time")),
     "for_": (
         TIME_OR_RANGE | None,
-        key(default=None, alias="for", description="heal it this long after it began; else at the end"),
+        key(default=None, alias="for", description="heal the fault after this long; by default at the end of the run"),
     ),
     "wait": (TIME_OR_RANGE | None, key(default=None, description="do nothing for this long")),
-    "after": (AFTER, key(default=None, description="inject it whenever this step has ended, or all of these")),
+    "after": (
+        AFTER,
+        key(default=None, description="inject the fault whenever this step, or all of these steps, have ended"),
+    ),
     **keys_of(Step, STEP_OTHERWISE),
     "during": (
         DURING,
         key(
             default=None,
-            description="inject it only in a disk sync of its nodes, or just before a system call: {call: rename}",
+            description="inject the fault only during a disk sync of its nodes, or just before a system call: {call: "
+            "rename}",
         ),
     ),
     "random": (
         RandomTimes | None,
         key(
             default=None,
-            description="at random: {between: 20s, heal: 3s} are the mean times to an injection and to its heal",
+            description="inject the fault at random times: {between: 20s, heal: 3s} are the mean times to an "
+            "injection and to its heal",
         ),
     ),
-    "until": (UNTIL, key(default=None, description="heal it at this time of the run, or when this becomes true")),
+    "until": (
+        UNTIL,
+        key(default=None, description="heal the fault at this time of the run, or when this condition becomes true"),
+    ),
     "max_affected": (
         AFFECTED,
-        key(default=None, description="servers that may be down at once; else as the file says"),
+        key(default=None, description="the most servers that may be down at once; by default the file's limit"),
     ),
     "fault": (TEXT, key(default=None, description="a fault of your own: path/to/file.py:ClassName")),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="the settings of your fault")),
@@ -184,9 +195,21 @@ STEP_KEYS: dict[str, Any] = {
 
 MORE_STEP_KEYS = {
     "jitter": ("a time such as 150ms or 2s", "jitter: 2s", "with every: delay each injection by up to this, at random"),
-    "sequence": ("a list of steps", "sequence: [{wait: 1s}, {crash: {nodes: n1}, for: 2s}]", "one after another"),
-    "together": ("a list of steps", "together: [{wait: 3s}, {pause: {nodes: n1}}]", "at once, until all end"),
-    "one_of": ("a list of steps", "one_of: [{pause: {nodes: n1}}, {surge: {factor: 3}}]", "one, drawn each time"),
+    "sequence": (
+        "a list of steps",
+        "sequence: [{wait: 1s}, {crash: {nodes: n1}, for: 2s}]",
+        "run these steps one after another",
+    ),
+    "together": (
+        "a list of steps",
+        "together: [{wait: 3s}, {pause: {nodes: n1}}]",
+        "run these steps at once, until all have ended",
+    ),
+    "one_of": (
+        "a list of steps",
+        "one_of: [{pause: {nodes: n1}}, {surge: {factor: 3}}]",
+        "run one of these steps, chosen at random each time",
+    ),
 }
 """Key -> (allowed values, example, purpose), for the keys that the model of a step adds to STEP_KEYS."""
 
@@ -246,14 +269,18 @@ def _steady(value: Any) -> Any:
 class ChaosFile(FileModel):
     """The steps, and the settings for all of them."""
 
-    steps: list[Any] = key(default=[], max_length=MAX_STEPS, description="what is broken, and when")
-    mixes: list[str] = key(default=[], max_length=MAX_STEPS, description="named schedules, see chaos/mixes")
+    steps: list[Any] = key(default=[], max_length=MAX_STEPS, description="the faults, and when they happen")
+    mixes: list[str] = key(
+        default=[], max_length=MAX_STEPS, description="built-in schedules; see `splitbrain list mixes`"
+    )
     steady_state: Annotated[SteadyFile | None, Prepared(_steady, Maybe(Part(lambda: SteadyFile)))] = key(
         default=None,
-        description="a condition that must be seen before chaos starts; if that is late, all steps are delayed",
+        description="a condition that must hold before faults start; if it is met late, all steps are delayed",
     )
-    stop_when: list[str] = key(default=[], description="conditions that end the run early, all healed")
-    beyond_fault_model: bool = key(default=False, description="keep what the system does not claim to tolerate")
+    stop_when: list[str] = key(default=[], description="conditions that heal all faults and end the run early")
+    beyond_fault_model: bool = key(
+        default=False, description="also inject faults that the system does not claim to tolerate"
+    )
 
 
 def chaos_model(step: type[FileModel]) -> type[FileModel]:

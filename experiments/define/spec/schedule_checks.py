@@ -58,14 +58,14 @@ _LIKE_RACK = re.compile(r"\brack(?:s|[-_]?[0-9]+)?\b", re.IGNORECASE)
 _FOR_RACKS = {"region_outage": "crash: {{nodes: {}}}", "region_cut": "partition: {{isolate: {}}}"}
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
-DURING_NEEDS_NODES = "during goes with a fault that names its nodes, such as power_loss: {nodes: leader}"
+DURING_NEEDS_NODES = "`during` goes with a fault that names its nodes, such as power_loss: {nodes: leader}"
 RESTART_ENDS = (
     "a restart ends after its `down`; write the time there, as in restart: {nodes: n1, down: 5s},"
     " or write crash in place of restart"
 )
 LATER_CONDITION = (
-    "when watches from the start of the run, so use it alone with a condition that first holds later, such as"
-    " leader changes or crashes > 0, or put this step in a sequence, behind a fault that has until: and the condition"
+    "`when` watches from the start of the run, so use it alone with a condition that first holds later, such as "
+    "leader changes or crashes > 0, or put this step in a sequence, after a fault that has until: and the condition"
 )
 STARTS = ("at", "every", "random", "when", "after")
 IN_BLOCK = {
@@ -201,7 +201,7 @@ def _start(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
         elif duration_ns // step.random.between > MAX_INJECTIONS:
             yield (*path, "random", "between"), f"that is more than {MAX_INJECTIONS:,} injections"
         if step.random.heal is not None and step.for_ is not None:
-            yield (*path, "for"), "random: {heal: ...} says how long already; leave one out"
+            yield (*path, "for"), "random: {heal: ...} already sets the length; leave one out"
     if step.when is not None:
         yield from _condition((*path, "when"), step.when)
 
@@ -220,7 +220,7 @@ def _step(path: Path, step: Any, duration_ns: int, topology: Topology | None) ->
         yield from _block(path, step, given[0], duration_ns, topology)
         return
     if step.with_ is not None and step.fault is None:
-        yield (*path, "with"), "with goes with fault: path/to/file.py:ClassName"
+        yield (*path, "with"), "`with` goes with `fault: path/to/file.py:ClassName`"
     try:
         fault = fault_of_step(step)
     except NoSuchClass as error:
@@ -263,7 +263,7 @@ def _end(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
         yield (*path, "until"), "that is no later than at: the fault would last no time"
     elif step.until is not None and step.for_ is not None and all(getattr(step, kind) is None for kind in BLOCKS):
         remedy = ", or write `end` to stop the injections" if step.every or step.random else ""
-        yield (*path, "until"), f"`for` says how long already; leave one out{remedy}"
+        yield (*path, "until"), f"`for` already sets the length; leave one out{remedy}"
 
 
 def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topology | None) -> Iterator[Finding]:
@@ -274,7 +274,7 @@ def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topolog
             remedy = "leave it out" if kind == "wait" else f"move `{key.rstrip('_')}` into each of its steps"
             if key == "until" and isinstance(step.until, int) and (step.every or step.random):
                 remedy = "to stop the repetitions, write `end` in place of `until`"
-            yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; {remedy}"
+            yield (*path, key.rstrip("_")), f"a {kind} ends when its steps end; {remedy}"
     if kind == "wait":
         return
     for index, child in enumerate(getattr(step, kind)):
@@ -327,7 +327,7 @@ def _sender_without_event(path: Path, step: Any) -> Iterator[Finding]:
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
         for field in dict.fromkeys(field for field, word in targets_in(fault) if word.removeprefix("not ") == TELLER):
-            yield (*path, name, file_key(field)), "no event is awaited here: teller goes with when"
+            yield (*path, name, file_key(field)), "this step waits for no event; the target `teller` needs `when`"
     for child_path, child in children_of(path, step):
         yield from _sender_without_event(child_path, child)
 
@@ -438,7 +438,7 @@ def _form_hint(word: str, topology: Topology) -> str | None:
     if " in " in word:
         return f"there are servers in {', '.join(dict.fromkeys(topology.regions[: topology.server_count]))}"
     if word.endswith("%"):
-        return "a share lies above 0%, and up to 100%"
+        return "a percentage must be above 0% and at most 100%"
     if ".." in word and "," not in word:
         last = topology.name(topology.peers(0)[-1])
         return f"a range names two servers of one service in order, such as {topology.name(0)}..{last}"

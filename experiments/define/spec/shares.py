@@ -22,7 +22,7 @@ def percent_left_out(line: expect.Expectation) -> Iterator[str]:
 def beyond_shares(number: Number) -> Iterator[str]:
     """An error message if a number without a unit is too large for a share."""
     if not number.unit and number.value > 1:
-        yield f"a share lies between 0 and 1, or 0% and 100%; write {number.value:.12g}%"
+        yield f"a fraction must be between 0 and 1, or 0% and 100%; write {number.value:.12g}%"
 
 
 def is_share(expression: Expression) -> bool:

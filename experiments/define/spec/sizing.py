@@ -35,7 +35,9 @@ class SumFile(FileModel):
 
     sum: Line = key(description="numbers, inputs and other formulas, with + - * / and brackets")
     says: Written | None = key(default=None, description="the published value, or a range such as 4000 USD..5500 USD")
-    because: str = key(default="", description="what is wrong in the published value, or why a run measures another")
+    because: str = key(
+        default="", description="why the published value is wrong, or why a run measures a different one"
+    )
     measured: str | None = key(
         default=None, description="metrics that must match the result in the scaled-down run; variant.metric"
     )

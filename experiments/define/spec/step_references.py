@@ -96,7 +96,7 @@ def _why_not_earlier(source: Path, path: Path, steps: Mapping[Path, Any]) -> str
         return "is this step, or a block around it; name an earlier step"
     fork = next(index for index, part in enumerate(path) if part != source[index])
     if path[fork - 1] == "sequence" and source > path:
-        return "comes later in the sequence; move this step behind it"
+        return "comes later in the sequence; move this step after it"
     if path[: fork - 1] in steps:  # in one block
         return None
     source_ns, at_ns = first_time_ns(steps[source[: fork + 1]]), steps[path].at

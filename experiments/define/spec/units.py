@@ -69,7 +69,7 @@ def _misfits(left: Expression, right: Expression) -> Iterator[str]:
                 remedy = f"write a number, or say of what: {percent} * operations"
                 yield f"{name} is a count, so {percent} is just the number {share.value:.12g}; {remedy}"
             else:
-                yield f"{name} is a count, and is compared with or added to a share; divide it: {name} / operations"
+                yield f"{name} is a count, and is compared with or added to a fraction; divide it: {name} / operations"
     yield from _inside(left)
     yield from _inside(right)
 

@@ -80,7 +80,7 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
             yield Warn.SYSTEM_SETTINGS.at((*system.path, file_key(field)), message)
         for name in system.tolerance().unknown_faults()[:1]:
             hint = did_you_mean(name, FAULTS, "`splitbrain list faults`")
-            message = f"its beyond_model has {name!r}, which is no fault; {hint}"
+            message = f"its beyond_model has {name!r}, which is not a fault; {hint}"
             yield Warn.OWN_CLASS.at(system.path[:-1], message)
     if (lacks := idle_mutant(file)) is not None:
         yield Warn.IDLE_SETTING.at((*system_of(file).path, "mutant"), lacks)
@@ -213,7 +213,7 @@ def idle_mutant(file: ExperimentFile) -> str | None:
         for name in chosen(step, FAULTS):
             faults[name] |= model_of(step, name).model_fields_set
     lacks = lacking(system.name, Use(system.settings, faults, file.duration, len(regions_of(file))))
-    return None if lacks is None else f"it does here just what the right {system.name} does; it needs {lacks}"
+    return None if lacks is None else f"here it behaves just like the correct {system.name}; it needs {lacks}"
 
 
 def _rounded_shares(file: ExperimentFile) -> Iterator[Oddity]:
@@ -239,7 +239,7 @@ def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
     for workload in workloads_of(file):
         settle_ns = getattr(workload.settings, "settle_ns", SETTLE_NS)
         if settle_ns < SETTLE_NS:
-            why = f"{by_last_reads[0]} looks at the last reads, and what they miss may still be on its way to a replica"
+            why = f"{by_last_reads[0]} looks at the last reads, and what they miss may still be replicating"
             yield (*workload.path, "settle"), f"{why}: let the run end with some seconds that only read, as settle: 2s"
 
 

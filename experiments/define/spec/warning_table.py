@@ -14,26 +14,26 @@ Named: TypeAlias = tuple[Path, str, str]
 class Warn(Enum):
     """A warning. Its value is its cause, as the reference prints it."""
 
-    OVERRIDE = "An override keeps more than it lists, or removes nothing."
+    OVERRIDE = "A merged mapping keeps entries that the override does not list, or an override removes nothing."
     OTHER_RUN = "A stored file was edited, or a file is for [another revision](#defaults) of the emulator."
-    IDLE_SETTING = "A setting has no effect beside the others, on real servers, or in this command."
+    IDLE_SETTING = "A setting has no effect with the other settings, on real servers, or in this command."
     SYSTEM_SETTINGS = "A system's settings don't fit each other, or its number of servers."
     ETCD_MODEL = "Raft has settings of etcd, but runs without the [model of etcd](../systems/raft.md#like-etcd)."
     ELECTION_TIMEOUT = "The election timeout is too short for the round trip to a majority."
     ROUND_TRIPS = "A round trip under `latency` is zero, overridden, or to a region without servers."
     OWN_CLASS = "A name in your class seems misspelled."
     STEP_TIMES = "A step comes too early, or does not end as written."
-    IDLE_STEP = "With its settings or targets, a step does nothing or less than it says."
+    IDLE_STEP = "A step does nothing, or less than it appears to, because of its settings or targets."
     SERVERS_DOWN = "A step hits servers that are down."
-    AMBIGUOUS_ROLE = "A role, such as `leader`, may be that of several services."
+    AMBIGUOUS_ROLE = "A role, such as `leader`, exists in several services."
     BEYOND_FAULT_MODEL = "A fault is stronger than the system claims to survive."
     FEW_CLIENTS = "There are too few clients for the servers, or for the shares of the regions."
     FEW_KEYS = "There are too few keys for the servers, groups or partitions."
     SEPARATE_KEYS = "A workload seems meant to read what another writes, but has its own keys."
     FINAL_READS = "A workload has no final calls, or its `settle` is too short for a check of the last reads."
-    UNCHECKED = "A checker can't judge this system, or not on this fabric, or the file checks nothing."
+    UNCHECKED = "A checker can't check this system, or not on this fabric, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
-    FEW_RUNS = "A high percentile is judged from too few runs."
+    FEW_RUNS = "A high percentile is computed from too few runs."
 
     @property
     def label(self) -> str:

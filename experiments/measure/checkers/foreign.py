@@ -236,8 +236,8 @@ def _timeout_notes(history: Columns) -> list[str]:
         return []
     more = f" and {len(rows) - 1:,} more" if len(rows) > 1 else ""
     return [
-        f"operation {rows[0]}{more} failed with a time-out or a similar error, and fail means that it had no effect; "
-        "an operation that may have had one, as after a time-out, must be recorded as info"
+        f"operation {rows[0]}{more} failed with a timeout or a similar error, and fail means that it had no effect; "
+        "an operation that may have had one, as after a timeout, must be recorded as info"
     ]
 
 
@@ -263,7 +263,9 @@ def _initial_value_notes(history: Columns, verdict: Verdict, model: str) -> list
     value = _as_option(read["result"])
     if len(value) > SHOWN or value != one_line(value):
         return []
-    return [f"objects start empty; if they start with {value or 'an empty text'}, give --initial {shlex.quote(value)}"]
+    return [
+        f"objects start empty; if they start with {value or 'an empty string'}, give --initial {shlex.quote(value)}"
+    ]
 
 
 def _of_key(history: Columns, row: int) -> Columns:

@@ -24,6 +24,6 @@ def for_programs(verdict: Verdict, run: Recording) -> Verdict:
     if failed := next((operation for operation in operations if operation.outcome == "fail"), None):
         request = f"{failed.function} of {failed.invoke_ns / 1e9:.3f} s"
         answer = f"{servers.get(failed.process, 'A server')} answered the {request} with {protocol_error(failed)}"
-        rule = f". {answer}, so it must have no effect; if it may have one, answer with error 13 (crash)"
+        rule = f". {answer}, so it must have no effect; if it may have one, respond with error 13 (crash)"
     violations = tuple(replace(one, text=with_servers(one.text, servers)) for one in verdict.violations)
     return replace(verdict, reason=with_servers(verdict.reason, servers) + rule, violations=violations)

@@ -57,7 +57,7 @@ class ArithmeticReader(Generic[T]):
     def next(self, wanted: str) -> tuple[str, re.Match[str]]:
         """Consume the next token. `wanted` describes it in the error if the line has ended."""
         if self.at >= len(self.tokens):
-            raise MalformedExpectation(f"the line breaks off where {wanted} is expected")
+            raise MalformedExpectation(f"the line ends where {wanted} is expected")
         self.at += 1
         return self.tokens[self.at - 1]
 
@@ -102,7 +102,7 @@ class ArithmeticReader(Generic[T]):
             return self.number(match)
         if match["name"] is not None:
             return self.name(match)
-        raise MalformedExpectation(f"{token!r} stands where {self.factor} is expected")
+        raise MalformedExpectation(f"found {token!r} where {self.factor} is expected")
 
     def _bracketed(self) -> T:
         self.depth += 1
@@ -111,7 +111,7 @@ class ArithmeticReader(Generic[T]):
         inner = self.sum()
         closing, _ = self.next(")")
         if closing != ")":
-            raise MalformedExpectation(f"{closing!r} stands where ) is expected")
+            raise MalformedExpectation(f"found {closing!r} where ) is expected")
         self.depth -= 1
         return inner
 

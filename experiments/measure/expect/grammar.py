@@ -31,7 +31,7 @@ class Dimension(NamedTuple):
     size: int = 0
 
     def __str__(self) -> str:
-        names = {(0, 0): "a plain number or share", (1, 0): "a time", (-1, 0): "a rate", (0, 1): "a size"}
+        names = {(0, 0): "a plain number or percentage", (1, 0): "a time", (-1, 0): "a rate", (0, 1): "a size"}
         return names.get((self.time, self.size), f"time^{self.time} size^{self.size}")
 
 
@@ -258,7 +258,7 @@ class _Reader(ArithmeticReader[Expression]):
         left = self.sum()
         operator, _ = self.next("a comparison such as >=")
         if operator not in COMPARISONS:
-            raise MalformedExpectation(f"{operator!r} stands where a comparison is expected: {' '.join(COMPARISONS)}")
+            raise MalformedExpectation(f"found {operator!r} where a comparison is expected: {' '.join(COMPARISONS)}")
         right = self.sum()
         if left.dimension != right.dimension:
             raise MalformedExpectation(f"{left.dimension} is compared with {right.dimension}; {_remedy(left, right)}")
@@ -271,7 +271,7 @@ class _Reader(ArithmeticReader[Expression]):
             self.next("is")
         word, _ = self.next("valid or invalid")
         if word not in ("valid", "invalid"):
-            raise MalformedExpectation(f"a verdict is valid or invalid, not {word!r}")
+            raise MalformedExpectation(f"a check is valid or invalid, not {word!r}")
         return VerdictIs(checker, word == "valid")
 
     def share_of_runs(self) -> float | None:
@@ -286,7 +286,7 @@ class _Reader(ArithmeticReader[Expression]):
             raise MalformedExpectation(f"{' '.join(words)!r} is left over; {ends}")
         share = float(words[1][:-1]) / 100
         if not 0 < share <= 1:
-            raise MalformedExpectation(f"{words[1]} of runs: write a share above 0% and up to 100%")
+            raise MalformedExpectation(f"{words[1]} of runs: write a percentage above 0% and up to 100%")
         return share
 
 
@@ -336,13 +336,15 @@ def _labels(metric: str, text: str) -> dict[str, str]:
     if values.get(STEADY[0], STEADY[1]) != STEADY[1]:
         raise MalformedExpectation(f"{text}: write phase=steady, or name a fault, as in during=crash")
     if ANSWERED in values and (ANSWERED, values[ANSWERED]) != OF_ANSWERS:
-        raise MalformedExpectation(f"{text}: write answered=true to limit only the answers, or leave the label out")
+        raise MalformedExpectation(
+            f"{text}: write answered=true to limit only the answered requests, or leave the label out"
+        )
     return {label: values[label] for label in allowed if label in values}
 
 
 def _remedy(left: Expression, right: Expression) -> str:
     """How to fix a comparison of different dimensions."""
     dimension = left.dimension if isinstance(right, Number) else right.dimension
-    examples = {PLAIN: "write a plain number or a share such as 95%", TIME: "write a time such as 200ms",
+    examples = {PLAIN: "write a plain number or a percentage such as 95%", TIME: "write a time such as 200ms",
                 RATE: "write a rate such as 100/s", SIZE: "write a size such as 10kB"}  # fmt: skip
     return examples.get(dimension, "both sides need the same units")

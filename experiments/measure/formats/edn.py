@@ -186,7 +186,7 @@ class Reader:
             if not self._fill() and TOKEN.match(self._text, self._at) is None:
                 self._skip_space()
                 rest = self._text[self._at : self._at + 200]
-                problem = "a text that is not closed" if rest.startswith('"') else f"unreadable: {rest[:40]!r}"
+                problem = "a string that is not closed" if rest.startswith('"') else f"unreadable: {rest[:40]!r}"
                 raise HistoryError(problem, line=self.line())
 
     def _raise_unless_in_string(self) -> None:
@@ -279,7 +279,7 @@ def _by_json(text: str) -> list[Map] | None:
 def _closed(opened: Open, text: str, reader: Reader) -> Any:
     """The value of a collection that the bracket `text` closes. Raises HistoryError if it is malformed."""
     if CLOSING[opened.kind] != text:
-        raise HistoryError(f"a closing {text} where {CLOSING[opened.kind]} was due", line=reader.line())
+        raise HistoryError(f"a closing {text} where {CLOSING[opened.kind]} was expected", line=reader.line())
     items = opened.items
     if opened.skip:
         raise HistoryError("#_ or ^ has no form after it", line=reader.line())

@@ -135,7 +135,7 @@ def _client(given: Any) -> Any:
         return given
     if given is None:
         raise ValueError(f"it has no `client`, {FIELD_HINTS['client']}")
-    raise ValueError(f"{given!r} is neither a number nor a text")
+    raise ValueError(f"{given!r} is neither a number nor a string")
 
 
 def functions(table: Table) -> Sequence[str]:

@@ -96,7 +96,7 @@ CACHES = (
     Metric(
         "queries_per_expiry",
         "count",
-        "database queries of web servers to replace values in the cache / values replaced",
+        "database queries that web servers made to replace cached values, per value replaced",
         _of_herds(lambda herds: sum(herd.total() for herd in herds) / len(herds)),
         "lower",
         0.05,
@@ -125,7 +125,7 @@ CACHES = (
     Metric(
         "stale_answers_share",
         "share",
-        "requests that web servers answered with an expired value / requests to web servers, writes included",
+        "fraction of the requests to web servers, writes included, that got an expired value",
         _stale_answers,
         "lower",
         0.001,

@@ -11,11 +11,8 @@ from splitbrain.experiments.text.plurals import counted
 NOTICED = 0.01  # a smaller share of the mean latency is worth no warning
 NAMED = 4  # the most variants in a warning
 BY = ("region", "workload")
-WAIT = "time from the intended start of an operation until a client was free to send it"
-MORE = (
-    "Latencies include this wait. Operations that were never sent are left out: see `unsent`. "
-    "It is 0 if every operation of the run found a free client."
-)
+WAIT = "time from an operation's scheduled start until a client was free to send it"
+MORE = "Latencies include this wait. Operations that were never sent count in `unsent` instead."
 REMEDY = "Latency, availability and downtime include this; raise the workload's `clients` to measure the system alone"
 
 

@@ -131,7 +131,7 @@ CLOCKS = (
     Metric(
         "writes_lost_to_older",
         "count",
-        "acknowledged writes that a later read missed: it showed a value whose write had ended before theirs began",
+        "acknowledged writes that a later read missed by returning a value whose write had ended before they began",
         lambda sample: len(list(lost_by_stamps(sample.recording))),
         "lower",
         events=(Stamped,),

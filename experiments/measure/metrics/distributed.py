@@ -168,18 +168,18 @@ DISTRIBUTED = (
     _of_transfers(
         "blocked_max_ms",
         "ms",
-        "longest time that a participant of a two-phase commit waited for the decision after it had promised",
+        "longest time that a participant of a two-phase commit waited for the decision after voting yes",
         _blocked_max,
     ),
     _of_transfers(
         "partial_reads",
         "count",
-        "reads that show a part of a transfer",
+        "reads that show only part of a transfer",
         _partial_reads,
         is_anomaly=True,
     ),
     _of_transfers(
-        "compensations", "count", "steps of sagas that were carried out and then undone", _compensations, better=""
+        "compensations", "count", "steps of sagas that were executed and then undone", _compensations, better=""
     ),
     _of_orders(
         "event_lag_p50_ms",
@@ -205,7 +205,7 @@ DISTRIBUTED = (
     _of_orders(
         "events_doubled",
         "count",
-        "orders whose event had its effect more than once",
+        "orders whose event took effect more than once",
         summed("orders", _events_doubled),
         of_final_state=True,
         models=("orders",),

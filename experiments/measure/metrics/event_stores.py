@@ -112,15 +112,15 @@ EVENT_STORES = (
     ),
     _of_models(
         "rebuild_max_ms",
-        formula="longest time that a new read model took to build its rows from all old events and start to answer",
+        formula="longest time that a new read model took to build its rows from all old events and start responding",
         measure=_rebuild_max,
         events=(ModelReplaced,),
     ),
     Metric(
         "break_even_reads",
         "count",
-        "reads per write above which a read model saves work: the work of all its copies per event / the extra work of "
-        "a `read` of the database over a `look` at the read model",
+        "reads per write above which a read model saves work: the work of all its copies per event, divided by the "
+        "work that a `look` at the model saves over a `read` of the database",
         _break_even,
         "lower",
         0.1,

@@ -7,13 +7,12 @@ from splitbrain.experiments.measure.percentiles import percentile
 
 BY = ("fault",)
 RECOVERY = (
-    "time from a fault's injection until operations due since then are answered: one at all, and one of each client "
-    "node after its bad stretch. A bad stretch lasts until the operation falls due by which the node's uptime since "
-    "the injection is furthest behind 90% of its uptime in steady state. A recovery that the next fault interrupts "
-    "ends with the recovery from that fault"
+    "time from a fault's injection until clients get responses again. At least one operation scheduled after the "
+    "injection must be answered, and each client node must get a response after the point at which its uptime is "
+    "furthest behind 90% of its steady-state uptime"
 )
-UNRECOVERED = "faults whose recovery time is only a lower bound (see `recovery_max_ms`), because the run ended too soon"
-CUT_SHORT = "faults whose recovery time is only a lower bound, and during whose recovery another fault began"
+UNRECOVERED = "faults whose recovery time is only a lower bound, because the run ended too soon"
+CUT_SHORT = "those of `unrecovered` during whose recovery another fault began"
 
 
 def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
@@ -39,7 +38,7 @@ FAULTS = (
     Metric(
         "recovery_p50_ms",
         "ms",
-        "median over the faults of the time in `recovery_max_ms`",
+        "median recovery time over the faults; see `recovery_max_ms`",
         _recovery_ms(500),
         "lower",
         0.1,
@@ -48,13 +47,24 @@ FAULTS = (
     Metric(
         "recovery_p99_ms",
         "ms",
-        "99th percentile over the faults of the time in `recovery_max_ms`",
+        "99th percentile of the recovery times; see `recovery_max_ms`",
         _recovery_ms(990),
         "lower",
         0.1,
         labels=BY,
     ),
-    Metric("recovery_max_ms", "ms", f"longest {RECOVERY}", _recovery_ms(1000), "lower", 0.2, labels=BY),
+    Metric(
+        "recovery_max_ms",
+        "ms",
+        f"longest {RECOVERY}",
+        _recovery_ms(1000),
+        "lower",
+        0.2,
+        labels=BY,
+        more="A recovery counts once ten responses, or a second, have followed it. If the next fault interrupts it, it "
+        "ends with the recovery from that fault. It includes the wait for the next operation and a client's `timeout`; "
+        "`reelection_max_ms` measures an election alone.",
+    ),
     Metric("unrecovered", "count", UNRECOVERED, _unrecovered, "lower", labels=BY),
     Metric("recoveries_cut_short", "count", CUT_SHORT, _cut_short, "lower", labels=BY),
     Metric("faults_injected", "count", "injections", _injected, labels=BY, of_run=True),

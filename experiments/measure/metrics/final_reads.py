@@ -160,20 +160,19 @@ def _of_lost(
 
 
 def _of_lagging(item: Item) -> Metric:
-    formula = f"{item.name}s that the final reads of some servers lack, but that are not lost"
+    formula = f"{item.name}s that are not lost, but missing from some servers' final reads"
     return _of_writers(item.lagging_metric, "count", formula, partial(_lagging, item), models=item.models)
 
 
 OF_WRITERS = (
     _of_lost(
         WRITE,
-        "acknowledged writes that the system no longer returns in the end: by the final reads, no server has them, or "
-        "the last leader lacks them",
+        "acknowledged writes that the final reads find on no server, or not on the last leader",
         measure=_writes_lost,
-        more="An expectation on it adds final reads to the run. A copy on a deposed primary does not save a write, and "
-        "a copy that only lags counts in `writes_lagging`. A register hides a lost write once it is overwritten; a set "
-        "shows all of them. Labels are those of the client that wrote. It takes no phase, since a fault also loses "
-        "writes that were acknowledged before it.",
+        more="An expectation on this metric adds final reads to the run. A write counts as lost even if a deposed "
+        "primary has a copy. A register hides a lost write once it is overwritten, whereas a set shows all of "
+        "them. The labels are those of the client that wrote. Phases don't apply, since a fault also loses "
+        "earlier writes.",
     ),
     _of_writers(
         "writes_lost_is_bound",
@@ -186,14 +185,14 @@ OF_WRITERS = (
     _of_writers(
         "writes_overwritten",
         "count",
-        "those of `writes_lost` that a last-write-wins store dropped for a write that had not seen them",
+        "those of `writes_lost` that a last-write-wins store dropped in favour of a concurrent write",
         _writes_overwritten,
         models=SIBLINGS,
     ),
     _of_lost(ITEM, "items whose add to a cart was acknowledged, and that no server has in the end, warm-up included"),
     _of_lost(
         MESSAGE,
-        "acknowledged messages without an effect in the end; no value if consumers were still at work then",
+        "acknowledged messages that never took effect; no value if consumers were still working at the end",
         more=WHOLE_RUN,
     ),
     _of_lost(ORDER, "acknowledged orders that do not exist in the end"),
@@ -205,7 +204,7 @@ OF_WRITERS = (
 RECORDS_LOST = Metric(
     "records_lost",
     "count",
-    "committed records of a log that the last leader of their partition lacks, even if consumers got them before",
+    "committed records that the last leader of their partition lacks, even if consumers received them",
     _records_lost,
     "lower",
     events=(HighWatermark,),
@@ -228,11 +227,11 @@ FINAL_READS = (
     Metric(
         "writes_missing",
         "count",
-        "acknowledged writes to a register, set or list that any final read lacks, whether they are lost or only lag",
+        "acknowledged writes to a register, set or list that any final read lacks, whether lost or lagging",
         _writes_missing,
         "lower",
-        more="It needs final reads, and values that are written once. A register lacks the writes that began after the "
-        "write of its final value had ended, so a lost write that was overwritten later does not count.",
+        more="It needs final reads and unique values. In a register, only writes that began after the write of the "
+        "final value had ended count as missing.",
         of_final_state=True,
         models=MODELS,
         is_anomaly=True,
@@ -241,7 +240,7 @@ FINAL_READS = (
     Metric(
         "undelivered_messages",
         "count",
-        "acknowledged messages without an effect by the last read, whether they are lost or still wait for a consumer",
+        "acknowledged messages that had not taken effect by the last read, whether lost or still queued",
         _undelivered_messages,
         "lower",
         more=WHOLE_RUN,

@@ -80,7 +80,7 @@ HOT_KEYS = (
     Metric(
         "hot_keys_found",
         "count",
-        "keys that a server found to have more than their share of its requests, warm-up included",
+        "keys that a server detected as hot, warm-up included",
         _hot_keys_found,
         events=(FoundHot,),
         of_run=True,
@@ -88,7 +88,7 @@ HOT_KEYS = (
     Metric(
         "old_counts_share",
         "share",
-        "reads that miss likes which were acknowledged before they began / answered reads",
+        "fraction of the answered reads that miss likes acknowledged before the read began",
         _old_counts,
         "lower",
         0.005,

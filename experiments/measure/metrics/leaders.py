@@ -16,10 +16,10 @@ AFTER_CUTS = {
     "rejoin": "time from the heal of such a partition until the old leader adopts the term that began during the cut",
 }
 CAUSES = (
-    "Each change of leader counts once. If several faults hit the leader, it counts from the last one that stopped, "
-    "paused or cut it off; if none did, from the last one. A fault is left out if it only sets wall clocks, or if the "
-    "leader outlasted it by a second. A rolling restart counts from the moment at which it stops the leader. A "
-    "planned handover counts from the start of the leader's drain."
+    "Each change of leader counts once, from the last fault that stopped, paused or isolated the leader, or else from "
+    "the last fault that hit it. A fault is ignored if it only sets wall clocks, or if the leader outlasted it by a "
+    "second. A rolling restart counts from when it stops the leader, and a planned handover from the start of the "
+    "drain."
 )
 
 
@@ -59,9 +59,9 @@ LEADERS = (
     Metric(
         "leaderless_ms",
         "ms",
-        "time from the warm-up's end until clients stop sending in which no leader is up, unpaused and has a quorum; "
-        "with several services, the longest. A quorum is a majority of voters that are up, unpaused, in no later term "
-        "and not cut off from it; without voters, half of the servers not cut off from it",
+        "measured time without a running, unpaused leader that has a quorum; with several services, the longest. A "
+        "quorum is a majority of the voters that are running, unpaused, connected to the leader and in no later term. "
+        "Without voters, it is half of the servers, connected to the leader",
         lambda sample: in_ms(leaderless_ns(sample.recording)),
         "lower",
         0.1,
@@ -90,7 +90,7 @@ LEADERS = (
     Metric(
         "first_leader_ms",
         "ms",
-        "from the start to the first leader of any group",
+        "time from the start until the first leader of any group is elected",
         _first_leader_ms,
         "lower",
         0.1,

@@ -97,7 +97,7 @@ def _missed(sample: Sample) -> float | None:
     return sum(entry.records for entry in skips) + sum(entry.missed for entry in _readers(run))
 
 
-WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
+WHOLE_RUN = "These cover the whole run, warm-up included, as the checker `delivered` does."
 _OFFSETS = (
     "The lag is the partition's high watermark minus the group's first unprocessed offset, so transaction marks count, "
     "and so do records that a new member must read again. "
@@ -108,7 +108,7 @@ MESSAGES = (
     Metric(
         "doubled_messages",
         "count",
-        "messages that had their effect more than once by the last read",
+        "messages that had taken effect more than once by the last read",
         of_effects(lambda effects: len(effects.doubled)),
         "lower",
         more=WHOLE_RUN,

@@ -15,7 +15,7 @@ BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
 PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, P95: 950, "latency_p99_ms": 990, "latency_max_ms": 1000}
 PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999}
-LATENCY = "from when an operation was due until its answer, of those that were answered"
+LATENCY = "latency of the answered operations"
 
 
 def _throughput(sample: Sample) -> float | None:
@@ -76,8 +76,8 @@ OPERATIONS = (
     Metric(
         "failed",
         "count",
-        "operations that were due and got no answer: they timed out, ended with an error, or were never sent. A "
-        "compare that finds another value and a service's own refusal are answers",
+        "scheduled operations that got no valid response: they timed out, ended with an error, or were never sent. A "
+        "failed compare-and-set and a service's own refusal are valid responses",
         _failed,
         "lower",
         0.1,
@@ -86,8 +86,7 @@ OPERATIONS = (
     Metric(
         "rejected",
         "count",
-        "operations that a server rejected, as with Busy but not Refused: they had no effect, and show nothing "
-        "about the state",
+        "operations that a server rejected without executing them, as with Busy but not Refused",
         lambda sample: sample.counted.rejected,
         "lower",
         0.1,
@@ -96,7 +95,7 @@ OPERATIONS = (
     Metric(
         "unknown_outcomes",
         "count",
-        "operations that may have happened",
+        "operations that may or may not have taken effect",
         lambda sample: sample.counted.count("info"),
         "lower",
         0.1,
@@ -105,7 +104,7 @@ OPERATIONS = (
     Metric(
         "unsent",
         "count",
-        "operations that were never sent: all clients were busy until the time-out had passed",
+        "operations that were never sent, because all clients were busy until their timeout",
         lambda sample: len(sample.unsent),
         "lower",
         0.1,
@@ -115,7 +114,7 @@ OPERATIONS = (
     Metric(
         "retries",
         "count",
-        "times that clients retried for lack of an answer; for a service: that clients and other services did",
+        "retries after a missing response, by clients; for a service, by other services too",
         lambda sample: sample.counts.retries,
         "lower",
         0.1,
@@ -132,8 +131,7 @@ OPERATIONS = (
     Metric(
         "in_flight_mean",
         "count",
-        "mean number of open operations, and so of connections in use, from the end of the warm-up until clients "
-        "stopped sending",
+        "mean number of open operations, and so of connections in use, in the measured time",
         _in_flight_mean,
         "lower",
         0.05,
@@ -148,15 +146,13 @@ OPERATIONS = (
         0.05,
         labels=IN_PHASES,
     ),
-    Metric("latency_mean_ms", "ms", f"mean time {LATENCY}", _latency_mean_ms, "lower", 0.05, labels=BY),
-    Metric("latency_p50_ms", "ms", f"median time {LATENCY}", _latency_ms(500), "lower", 0.05, labels=IN_PHASES),
-    Metric(
-        "latency_p90_ms", "ms", f"90th percentile of the time {LATENCY}", _latency_ms(900), "lower", 0.05, labels=BY
-    ),
+    Metric("latency_mean_ms", "ms", f"mean {LATENCY}", _latency_mean_ms, "lower", 0.05, labels=BY),
+    Metric("latency_p50_ms", "ms", f"median {LATENCY}", _latency_ms(500), "lower", 0.05, labels=IN_PHASES),
+    Metric("latency_p90_ms", "ms", f"90th percentile {LATENCY}", _latency_ms(900), "lower", 0.05, labels=BY),
     Metric(
         P95,
         "ms",
-        f"95th percentile of the time {LATENCY}",
+        f"95th percentile {LATENCY}",
         _latency_ms(950),
         "lower",
         0.05,
@@ -165,7 +161,7 @@ OPERATIONS = (
     Metric(
         "latency_p99_ms",
         "ms",
-        f"99th percentile of the time {LATENCY}",
+        f"99th percentile {LATENCY}",
         _latency_ms(990),
         "lower",
         0.1,
@@ -174,20 +170,27 @@ OPERATIONS = (
     Metric(
         "latency_p99_9_ms",
         "ms",
-        f"99.9th percentile of the time {LATENCY}; needs at least 1,000 of them",
+        f"99.9th percentile {LATENCY}; needs at least 1,000 of them",
         _latency_ms(999, P99_9_NEEDS),
         "lower",
         0.1,
         labels=BY,
     ),
-    Metric("latency_max_ms", "ms", f"longest time {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=IN_PHASES),
+    Metric("latency_max_ms", "ms", f"highest {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=IN_PHASES),
     Metric("unanswered", "count", "the same as `failed`", _failed, "lower", 0.1, labels=BY),
-    Metric("ok_fraction", "share", "for programs: ok / operations that were sent", _ok_fraction, "higher", 0.005),
+    Metric(
+        "ok_fraction",
+        "share",
+        "for programs, the fraction of the sent operations that ended with ok",
+        _ok_fraction,
+        "higher",
+        0.005,
+    ),
     Metric(
         "uptime",
         "share",
-        "share of the time that was up, over all client nodes. A node is up while the last of its operations that fell "
-        "due is one that gets an answer, except while it gets no answer for a second or more",
+        "fraction of the time in which client nodes were up. A node is up while its most recently scheduled operation "
+        "is one that gets a response, except in gaps of a second or more without any response",
         lambda sample: sample.timed.uptime,
         "higher",
         0.005,

@@ -69,7 +69,7 @@ def why_no_phase(name: str, metrics: Mapping[str, float | None]) -> str:
         return f"no fault {parts.fault} was measured; the run has {', '.join(faults) or 'none'}"
     if metrics.get(parts._replace(metric="availability").name) == 0:
         return "no operation of that phase was answered"
-    return "no such operation was due in that phase; the warm-up, another fault or the end may leave it no time"
+    return "no such operation was scheduled in that phase; the warm-up, another fault or the end may leave it no time"
 
 
 def phases_in(run: Recording) -> dict[str, Span]:

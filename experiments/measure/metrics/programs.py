@@ -17,9 +17,9 @@ from splitbrain.experiments.measure.recording.programs import COMMIT, client_mes
 from splitbrain.experiments.measure.recording.services import of_workloads
 
 STABLE = (
-    "An element is known once it is acknowledged or read. Its stable latency lasts from then until the last read "
-    "without it begins, at any server, and is cut to whole ms. Elements that the last read lacks don't count. Only "
-    "reads can show a delay, so a low rate of reads gives low values. The definition and the ranks are Jepsen's."
+    "An element's stable latency lasts from when it is first acknowledged or read until the last read without it "
+    "begins, at any server, and is truncated to whole ms. Elements that the last read lacks don't count. Only reads "
+    "can show a delay, so a low read rate gives low values. The definition and the ranks are Jepsen's."
 )
 
 
@@ -46,7 +46,7 @@ PROGRAMS = (
     _metric(
         "messages_per_op",
         "count",
-        "messages among programs and their services / operations, over the whole run with its final phase",
+        "messages among programs and their services per operation, including the final phase",
         _messages_per_op,
         more="Messages from and to clients don't count, and lost ones do. A commit of offsets is part of its poll. "
         "It is `:msgs-per-op` of Maelstrom's servers.",
@@ -55,7 +55,7 @@ PROGRAMS = (
         _metric(
             f"stable_latency_{share}_ms",
             "ms",
-            f"{share} of the times until all reads of a program's set or broadcast have an element",
+            f"{share} of the time until every read of a set or broadcast includes an element",
             partial(_stable_latency_ms, share=share),
             more=STABLE,
             models=("linearizable-set",),

@@ -174,7 +174,7 @@ REGIONS = (
     _of_items(
         "stale_carts_share",
         "share",
-        "reads of carts that miss an item which was added before, and is there in the end / reads of carts",
+        "fraction of the reads of carts that miss an item which was added earlier and is there in the end",
         _stale_share,
         least=0.001,
         least_is="absolute",
@@ -195,24 +195,25 @@ REGIONS = (
     _of_changes(
         "rpo_ms",
         "ms",
-        "age of the oldest change that only stopped servers had when the last one stopped; the run's maximum",
+        "largest age of a change that only stopped servers held when the last of them stopped",
         _rpo,
-        more="Recovery point objective: the changes of this period would be gone if the disks of these servers had "
-        "been lost as well. Changes in flight count as replicated, and those not yet acknowledged count too.",
+        more="This is the recovery point: the changes of this time would be lost with the disks of those servers. "
+        "Changes in flight count as replicated, and unacknowledged changes are included.",
     ),
     _of_failover(
         "detection_ms",
         "ms",
         "longest time from the start of a region's outage until the directory marks the region as down",
         _detection,
-        more="The outage starts with the fault that made the first of the failed health checks fail.",
+        more="The outage starts with the fault that caused the first failed health check.",
     ),
     _of_failover(
         "rto_ms",
         "ms",
-        "longest time from the start of a region's outage until its users send the last request that fails by it",
+        "longest time from the start of a region's outage until its users send the last request that fails because of "
+        "it",
         _rto,
-        more="Recovery time objective: from then on another region serves all of them, or the region is back. "
-        "Requests that another fault leaves unanswered don't count.",
+        more="This is the recovery time: afterwards another region serves all of those users, or the region is back. "
+        "Requests that fail because of another fault don't count.",
     ),
 )

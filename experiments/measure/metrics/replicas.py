@@ -210,7 +210,7 @@ REPLICAS = (
     Metric(
         "siblings_false",
         "count",
-        "values that another write had replaced and the key's last read still shows",
+        "replaced values that their key's last read still returns",
         _certain(lambda judged: judged.false_siblings),
         "lower",
         of_final_state=True,
@@ -239,7 +239,7 @@ REPLICAS = (
     Metric(
         "siblings_max",
         "count",
-        "most siblings of a get",
+        "most siblings that one get returned",
         _siblings_max,
         "lower",
         models=SIBLINGS,
@@ -247,8 +247,8 @@ REPLICAS = (
     Metric(
         "stale_age_max_ms",
         "ms",
-        "longest time from a write's acknowledgement to the start of a read that misses it, over the reads of "
-        "`stale_reads_share`; 0 if none is stale",
+        "longest time from a write's acknowledgement to the start of a stale read that misses it; 0 if no read is "
+        "stale",
         _stale_age_max_ms,
         "lower",
         0.1,
@@ -257,7 +257,7 @@ REPLICAS = (
     Metric(
         "clock_entries_mean",
         "count",
-        "mean (actor, counter) pairs of a key's clock in the end",
+        "mean number of (actor, counter) pairs in a key's clock at the end",
         _of_events(replication.clock_entries),
         "lower",
         0.05,
@@ -265,7 +265,7 @@ REPLICAS = (
     Metric(
         "vector_entries_mean",
         "count",
-        "mean (actor, counter) pairs of a key's clock in the end, for each of its siblings",
+        "like `clock_entries_mean`, but counted for each sibling",
         _of_events(replication.vector_entries),
         "lower",
         0.05,
@@ -273,7 +273,7 @@ REPLICAS = (
     Metric(
         "clock_bytes_mean",
         "bytes",
-        "mean size of a key's clock in the end, values left out",
+        "mean size of a key's clock at the end, without values",
         _of_events(replication.clock_bytes),
         "lower",
         0.05,
@@ -289,7 +289,7 @@ REPLICAS = (
     Metric(
         "converged_ms",
         "ms",
-        "from the last end of a write or a fault to the last change of a replica",
+        "time from the end of the last write or fault to the last change of a replica",
         _converged_ms,
         "lower",
         0.1,
@@ -350,7 +350,7 @@ REPLICAS = (
     Metric(
         "fullest_server",
         "share",
-        "keys of the server with the most / the mean",
+        "keys of the server with the most keys, as a multiple of the mean",
         lambda sample: _spread(sample, most=True),
         "lower",
         0.05,
@@ -358,7 +358,7 @@ REPLICAS = (
     Metric(
         "emptiest_server",
         "share",
-        "keys of the server with the fewest / the mean",
+        "keys of the server with the fewest keys, as a multiple of the mean",
         lambda sample: _spread(sample, most=False),
         "higher",
         0.05,
@@ -402,7 +402,7 @@ REPLICAS = (
     Metric(
         "keys_moved_share",
         "share",
-        "keys_moved / keys that existed when the first of them moved",
+        "`keys_moved` as a fraction of the keys that existed when the first one moved",
         lambda sample: replication.moved_share(sample.recording.events, sample.recording.topology),
         "lower",
         0.01,

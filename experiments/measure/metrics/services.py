@@ -13,9 +13,7 @@ def _p99_ms(times_ns: Iterable[int]) -> float | None:
     return in_ms(percentile(sorted_ns(times_ns), 990, at_least=P99_NEEDS))
 
 
-WORKERS = (
-    "by the server's clock; of those finished after the warm-up, in services that set `workers`; needs 100 of them"
-)
+WORKERS = "by the server's clock, after the warm-up; needs `workers` and 100 requests"
 SERVICES = (
     Metric(
         "calls_made",

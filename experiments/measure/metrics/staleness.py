@@ -169,8 +169,7 @@ STALENESS = (
     Metric(
         "stale_share",
         "share",
-        f"reads that miss their key's last acknowledged write, of those sent less than {EDGES_MS[1]} ms after its "
-        "return; by age with a label",
+        f"fraction of the reads sent less than {EDGES_MS[1]} ms after their key's last acknowledged write that miss it",
         lambda sample: _overall(sample.recording, "stale_share"),
         "lower",
         0.01,
@@ -181,7 +180,7 @@ STALENESS = (
     Metric(
         "pbs_stale_share",
         "share",
-        "what PBS predicts of the same gets, by Monte Carlo over the run's own round trips",
+        "the prediction of `stale_share` by Probabilistically Bounded Staleness, from the run's own round trips",
         lambda sample: _overall(sample.recording, "pbs_stale_share"),
         labels=("age",),
         models=SIBLINGS,

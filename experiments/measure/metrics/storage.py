@@ -19,7 +19,7 @@ STORAGE = (
     Metric(
         "write_amplification",
         "count",
-        "bytes that a store wrote to its disk / bytes of the rows that it was given",
+        "bytes that a store wrote to disk per byte of the rows that it received",
         _amplification,
         "lower",
         0.05,

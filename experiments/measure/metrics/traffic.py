@@ -13,9 +13,9 @@ from splitbrain.experiments.measure.recording import Recording, of_kinds
 BY = ("type",)
 COMMITS = (Committed,)
 MEAN_LOAD = (
-    "Utilisation is a mean over the measured time. If two servers are saturated one after the other, as when a hot key "
-    "moves, neither shows 100%; `queue_depth_max` shows the overload. The work on a message counts when it begins. On "
-    "Ray hosts report their load once a second, so up to a second of the warm-up is mixed in."
+    "If two servers are saturated one after the other, neither shows 100%, but `queue_depth_max` shows the overload. "
+    "The work on a message counts when it begins. On Ray, the load is reported once a second, so up to a second of "
+    "the warm-up is included."
 )
 
 
@@ -103,7 +103,8 @@ TRAFFIC = (
     Metric(
         "messages_sent",
         "count",
-        "messages that nodes sent, warm-up included; by type, without those to themselves, with record: messages",
+        "messages that nodes sent, warm-up included. The label needs `record: messages`, and excludes messages to the "
+        "sender itself",
         _sent,
         labels=BY,
         of_run=True,
@@ -125,7 +126,8 @@ TRAFFIC = (
     Metric(
         "bytes_sent",
         "bytes",
-        "on the wire; on the simulator, and by type, encoded messages with record: messages",
+        "bytes sent on the wire. On the simulator, and by type, it is the size of the encoded messages, and needs "
+        "`record: messages`",
         _bytes,
         "lower",
         0.05,
@@ -135,7 +137,7 @@ TRAFFIC = (
     Metric(
         "bytes_between_regions",
         "bytes",
-        "encoded messages from one region to another; with record: messages",
+        "size of the encoded messages between regions; needs `record: messages`",
         _bytes_between_regions,
         "lower",
         0.05,
@@ -154,8 +156,7 @@ TRAFFIC = (
     Metric(
         "utilisation_max",
         "share",
-        "time that the busiest server's modelled CPU worked / time, from the end of the warm-up until clients stopped "
-        "sending; with cluster.cpu",
+        "fraction of the measured time in which the busiest server's CPU worked; needs `cluster.cpu`",
         lambda sample: _utilisation(sample, max),
         "lower",
         0.05,
@@ -170,7 +171,7 @@ TRAFFIC = (
     Metric(
         "queue_depth_max",
         "count",
-        "most messages waiting or in work at one server's modelled CPU after the warm-up; with cluster.cpu",
+        "most messages waiting for or using one server's CPU after the warm-up; needs `cluster.cpu`",
         _queue_depth_max,
         "lower",
         0.1,
@@ -178,7 +179,7 @@ TRAFFIC = (
     Metric(
         "host_lag_p99_ms",
         "ms",
-        "99th percentile of how late handlers ran, on the worst host",
+        "99th percentile of the scheduling delay of handlers, in the worst worker process",
         lambda sample: sample.recording.traffic.lag_p99_ns / MS,
         "lower",
         0.5,

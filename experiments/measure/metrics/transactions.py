@@ -19,11 +19,10 @@ ABORTED = "refused: "
 ROLLED_BACK = "refused: rolled back"
 BY = ("workload",)
 OF_VALUES = (
-    "It counts acknowledged transactions, at each store separately. A history has values, not versions, so the metric "
-    "has no value where the count depends on which of two equal values of a key was read, as with balances that go up "
-    "and down, or keys that are deleted. Unique values and counters that move one way are never ambiguous for "
-    "`lost_updates` and `write_skews`. `write_skews` also needs transactions to read a key before they write it. A "
-    "range counts for the keys that it returned. The checkers of transactions cover all dependencies."
+    "These count acknowledged transactions, at each store separately. They have no value if the count depends on "
+    "which of two equal values of a key was read, as with balances that go up and down, or deleted keys. For "
+    "`lost_updates` and `write_skews`, unique values and one-way counters avoid that. `write_skews` needs "
+    "transactions to read a key before writing it. A range counts for the keys that it returned."
 )
 
 
@@ -133,7 +132,7 @@ TRANSACTIONS = (
         "transactions that the store aborted; each try counts",
         lambda sample: _aborts(_begun(sample)),
     ),
-    _row("abort_share", "share", "transactions that the store aborted / those that were begun", _abort_share),
+    _row("abort_share", "share", "fraction of the started transactions that the store aborted", _abort_share),
     _row("transaction_retries", "count", "transactions restarted after an abort", _retries),
     _row(
         "dirty_reads",
@@ -189,7 +188,7 @@ TRANSACTIONS = (
     _row(
         "sale_latency_p50_ms",
         "ms",
-        "median latency of buyers who got an item, from the intended start to the return, all tries included",
+        "median latency of buyers who got an item, from the scheduled start to the return, all tries included",
         _sale_latency_p50_ms,
         least=0.05,
         labels=BY,

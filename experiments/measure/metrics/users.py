@@ -154,37 +154,36 @@ def _downtime_is_bound(sample: Sample) -> int | None:
 AVAILABILITY = Metric(
     "availability",
     "share",
-    "share of the operations due that were answered: before the client gave up, the application sent a "
-    "result or a refusal of its own, not with busy or a time-out inside the system. Clients without a `rate` send "
-    "nothing while they wait, so theirs is the share of the time in which they were served, as in `downtime_ms`. "
-    "With workloads of both kinds, it is the lower of the two shares",
+    "fraction of the scheduled operations that got a valid response before the client gave up. Clients without a "
+    "`rate` send nothing while they wait, so for them it is the fraction of the time in which requests were answered "
+    "on time, as in `downtime_ms`. With workloads of both kinds, it is the lower of the two",
     _availability,
     "higher",
     0.005,
     "absolute",
     labels=IN_PHASES,
-    more="If a fault lasts to the end, where it is healed, a later reply counts only if it took at most twice as long "
-    "as the slowest earlier answer to the same client node and function, of those due since the last injection or in "
-    "the last second. If a function of a closed loop had an outage, its share is at most that of all functions, since "
-    "its clients may have been waiting for another one.",
+    more="A fault that lasts to the end of the run is healed then. A response after that heal counts only if it took "
+    "at most twice as long as the slowest recent one to the same client node and function; recent means "
+    "scheduled since the last injection or in the last second. If one function of a closed loop had an outage, "
+    "its availability is at most that of all functions, since its clients may have been waiting for another one.",
 )
 LONGEST_OUTAGE = Metric(
     "longest_outage_ms",
     "ms",
-    "longest time in which a group of users got no answer, although requests were waiting. A group is a region, a "
-    "workload and a function. It is 0 if no group had an outage",
+    "longest time in which a client group got no response although requests were waiting. A client group is a region, "
+    "a workload and a function",
     _longest_outage_ms,
     "lower",
     0.1,
     labels=IN_PHASES,
-    more="These are the outages that screens show as `no answers`. An outage lasts at least 100 ms, and holds up at "
-    "least five requests; two are enough if it lasts a second, or hits a whole workload. Slow answers and failures "
-    "that come at random are no outage. Messages that wait for their consumer count too, as the function `delivery`.",
+    more="An outage lasts at least 100 ms and delays at least five requests; two are enough if it lasts a second, or "
+    "affects a whole workload. Slow responses and random failures are not outages. Messages that wait for their "
+    "consumer count too, as the function `delivery`.",
 )
 NO_ANSWERS = Metric(
     "no_answers_ms",
     "ms",
-    "total length of the outages of `longest_outage_ms`, for the group of users that had the most",
+    "total length of the outages, for the client group with the largest total; see `longest_outage_ms`",
     _no_answers_ms,
     "lower",
     0.1,
@@ -193,8 +192,8 @@ NO_ANSWERS = Metric(
 OUTAGE_IS_BOUND = Metric(
     "outage_is_bound",
     "count",
-    "1 if `longest_outage_ms` and `no_answers_ms` are only lower bounds, because an outage lasted to the end; "
-    "else no value",
+    "1 if `longest_outage_ms` and `no_answers_ms` are lower bounds, because an outage lasted to the end; otherwise no "
+    "value",
     _outage_is_bound,
     labels=IN_PHASES,
 )
@@ -209,7 +208,7 @@ SLOWEST_DELIVERY = Metric(
 REFUSED_SHARE = Metric(
     "refused_share",
     "share",
-    "share of the operations due that a service answered with a refusal of its own",
+    "fraction of the scheduled operations that got a service's own refusal as their response",
     _refused_share,
     "lower",
     0.005,
@@ -219,10 +218,9 @@ REFUSED_SHARE = Metric(
 STALE = Metric(
     "stale_reads_share",
     "share",
-    "share of the successful reads after the warm-up that miss a write which was acknowledged before they began. "
-    "A read misses a write if it returns a value whose write had ended before that one began, or a set, list or "
-    "siblings with neither its value nor one that replaced it. If a store keeps only the last write, a read that "
-    "returns that write misses nothing",
+    "fraction of the successful reads that miss a write acknowledged before they began. A read misses a write if it "
+    "returns a value whose write had ended before that one began, or a set, list or siblings with neither its value "
+    "nor one that replaced it. If a store keeps only the last write, a read that returns that write misses nothing",
     _stale_reads_share,
     "lower",
     0.001,
@@ -233,18 +231,26 @@ STALE = Metric(
 DOWNTIME = Metric(
     "downtime_ms",
     "ms",
-    "share of the requests that were not served, times the time, for the worst group of users: a region, a workload "
-    "and a function. A request is not served if it gets no answer, or takes its workload's `late_margin` longer than "
-    "its group's median at the start of the run",
+    "fraction of the requests that were not answered on time, multiplied by the time, for the worst client group. A "
+    "request is on time if its response takes at most `late_margin` longer than the group's median at the start of "
+    "the run",
     _downtime_ms,
     "lower",
     0.1,
     labels=IN_PHASES,
+    more="That median is taken from the responses before the first fault and the second of any `phases`. Without such "
+    "responses after the warm-up, it comes from the warm-up, then from other regions, then from the whole run. With a "
+    "rate, each request represents the time nearest to it, but at most 1 s, or five median gaps, on each side of a "
+    "series of failures. In a closed loop, each client's waiting time counts. Calls by services have a margin of 1s. A "
+    "request that is open when the run is interrupted or its caller crashes is on time, unless it is already late. "
+    "Groups of one workload are measured together unless a G-test separates them. The value is a lower bound unless "
+    "the run shows a recovery, such as a second of responses on time. This metric's threshold is relative; a "
+    "comparison of client groups uses a threshold of 0.1 s instead.",
 )
 IS_BOUND = Metric(
     "downtime_is_bound",
     "count",
-    "1 if `downtime_ms` is only a lower bound, because some of its users were still down at the end; else no value",
+    "1 if `downtime_ms` is a lower bound, because some clients had not recovered by the end; otherwise no value",
     _downtime_is_bound,
     labels=IN_PHASES,
 )

@@ -55,7 +55,7 @@ def _of_failure(workload: str, run: Recording) -> str | None:
     if not first.event.is_proven or first.event.what.startswith(IN_STORM):
         return "has no limit on messages"
     if first.node in run.topology.clients and workload != "echo":
-        return "counts a malformed answer as unknown, and fails only if no request of its type succeeds"
+        return "counts a malformed response as unknown, and fails only if no request of its type succeeds"
     return None
 
 

@@ -62,8 +62,8 @@ class Failure(NamedTuple):
             yield f"page:   {_page(self.run.stored.path.name, self.run.stored.path.parent)}"
         if self.group is not None:
             if words := [near(word) if isinstance(word, Path) else word for word in self.group_command]:
-                yield f"all runs again:   {shlex.join(words)}"
-            yield f"page of all runs: {_page(self.group.group, self.group.runs[0].stored.path.parent)}"
+                yield f"all runs again:     {shlex.join(words)}"
+            yield f"report of all runs: {_page(self.group.group, self.group.runs[0].stored.path.parent)}"
 
 
 def _page(name: str, store: Path) -> str:
@@ -145,7 +145,7 @@ def _story(run: Run) -> list[str]:
                 return [heading, *story[1:]]
     faults = sorted(fault_sentences(run.recording()), key=lambda fault: fault[0])
     rows = [f"  {time_ns / 1e6:>10,.0f} ms  {sentence}" for time_ns, sentence in faults[:MOST_FAULTS]]
-    more = [f"  and {len(faults) - MOST_FAULTS} more, which the page shows"] if len(faults) > MOST_FAULTS else []
+    more = [f"  and {len(faults) - MOST_FAULTS} more, which the report shows"] if len(faults) > MOST_FAULTS else []
     return [heading, *(rows or ["  No fault is injected."]), *more]
 
 

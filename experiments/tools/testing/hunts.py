@@ -96,11 +96,14 @@ class Counterexamples(NamedTuple):
             saved = old._replace(path=old.path if doubt else self._free_path(old.path), document=nearby.failing)
             if (replayed := self._replay(saved)).reasons:
                 self._write(saved, replayed, ORIGIN)
-                then = f"{old.path.name}: {doubt.reason if doubt else 'its own order passes now'}."
-                now = f"An order near it still fails, and is saved {'in its place' if doubt else 'too'}. Commit it."
+                then = f"{old.path.name}: {doubt.reason if doubt else 'its own interleaving passes now'}."
+                now = (
+                    f"An interleaving near it still fails, and is saved {'in its place' if doubt else 'too'}. Commit "
+                    "it."
+                )
                 return Failure([*replayed.lines(), then, now], replayed.story, replayed.run, saved.path)
         if doubt:
-            tried = f"none of {counted(nearby.runs, 'order')} near it failed; " if nearby.runs else ""
+            tried = f"none of {counted(nearby.runs, 'interleaving')} near it failed; " if nearby.runs else ""
             warnings.warn(f"{old.path} no longer tests its bug: {doubt.reason}; {tried}{doubt.remedy}", stacklevel=5)
         return None
 

@@ -30,13 +30,13 @@ _MEANINGS = {
     ),
     "lost-write": "An acknowledged write is gone, and no later write that had seen it took its place.",
     "lost-update": (
-        "Two clients read the same value and each writes an update of it; the second overwrites the first unseen."
+        "Two clients read the same value and each writes an update of it, so the second erases the first."
     ),
     "non-monotonic-read": (
         "A process reads an older version than it had read before, as when it is sent to another replica."
     ),
     "own-write-missed": "A process does not see what it has written itself.",
-    "writes-reordered": "Others see the writes of one process in another order than it made them.",
+    "writes-reordered": "Others see the writes of one process in a different order than it made them.",
     "cause-missed": (
         "An effect is seen without its cause: a process sees a write, but not what its writer had seen before."
     ),

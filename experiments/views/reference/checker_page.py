@@ -8,18 +8,22 @@ from splitbrain.experiments.views.reference import glossary
 from splitbrain.experiments.views.reference.anomalies import ANOMALIES
 from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, table
 
+CORNER_CASES = "\n\nCorner cases:"
+"""Where the part of a checker's docstring begins that only `explain` prints."""
+
 
 def checkers_md() -> str:
-    """Every checker with what it needs and finds, then the anomalies and the models."""
+    """Every checker with what it needs, then the anomalies and the models."""
     terms = sorted(glossary.checkers(), key=lambda term: term.name)
-    parts = [table(("checker", "guarantee"), ((link(term.name), term.line) for term in terms))]
+    parts = []
     first_with: dict[str, str] = {}
     for term in terms:
         checker = CHECKERS[term.name]
         inputs = _checker_inputs(checker)
         if inputs and (first := first_with.setdefault(inputs, term.name)) != term.name:
-            inputs = f"- **Workloads and models:** as for {link(first)}\n"
-        parts += [f"## {term.name}", prose(term.paragraph), inputs + _checker_facts(checker)]
+            inputs = f"- **Workloads, models:** as {link(first)}\n"
+        text = term.paragraph.partition(CORNER_CASES)[0]
+        parts += [f"## {term.name}", prose(text), inputs + _checker_facts(checker)]
     anomalies = ((f"`{name}`", one.meaning, ", ".join(map(link, one.checkers))) for name, one in ANOMALIES.items())
     models = ((f"`{term.name}`", term.line, glossary.model_functions(term.name)) for term in glossary.models())
     return fill_page(
@@ -36,15 +40,13 @@ def _checker_inputs(checker: Checker) -> str:
     if not checker.models:
         return ""
     workloads = code_list(name for name, kind in WORKLOADS.items() if checker.understands(kind))
-    return f"- **Workloads:** {workloads or 'none that is built in'}\n- **Models:** {code_list(checker.models)}\n"
+    return f"- **Workloads:** {workloads or 'none built in'}\n- **Models:** {code_list(checker.models)}\n"
 
 
 def _checker_facts(checker: Checker) -> str:
     bound = duration_text(checker.within_ns) if checker.within_ns else ""
     facts = {
-        "Needs one of the events": code_list(event.__name__ for event in checker.events),
+        "Needs an event": code_list(event.__name__ for event in checker.events),
         "Default of `within`": bound and f"`{bound}`{', or more if the run needs it' if checker.fits_bound else ''}",
-        "Anomalies": code_list(checker.finds),
-        "Detects violations of": "; ".join(checker.properties),
     }
     return "\n".join(f"- **{label}:** {value}" for label, value in facts.items() if value)

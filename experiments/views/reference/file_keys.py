@@ -50,8 +50,8 @@ BESIDE_THE_MODEL = {
 """Keys that no model has, because they are resolved when a file is expanded into runs."""
 
 _OF_SCENARIOS = (
-    SettingRow("max_places", "a whole number", "none", "the most places at which each design tries a scenario"),
-    SettingRow("longest_wait", "a time such as 30s", "none", "sets `$wait`, in place of the designs' longest wait"),
+    SettingRow("max_places", "a whole number", "none", "the most targets at which each design tries a scenario"),
+    SettingRow("longest_wait", "a time such as 30s", "none", "sets `$wait`, instead of the designs' longest timeout"),
 )
 
 

@@ -1,9 +1,11 @@
 """docs/reference/file.md: the experiment file, key by key, from the models that read it."""
 
+import re
+
 from splitbrain.experiments.define.spec.file_model import FileModel
 from splitbrain.experiments.define.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.define.spec.points import FIXED
-from splitbrain.experiments.define.spec.schedule import MORE_STEP_KEYS, chaos_model, step_model
+from splitbrain.experiments.define.spec.schedule import chaos_model, step_model
 from splitbrain.experiments.define.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.views.reference import glossary
@@ -11,47 +13,30 @@ from splitbrain.experiments.views.reference.key_tables import model_rows
 from splitbrain.experiments.views.reference.markup import code_list, fill_page, table
 
 EXAMPLES = {
-    "name": "raft-under-partition",
-    "description": "A leader cut off from its majority steps down.",
-    "cluster": "{nodes: 5}",
     "system": "{raft: {election_timeout: 1s..2s}}",
     "workload": "{register: {rate: 200/s}}",
-    "duration": "60s",
-    "warm_up": "5s",
-    "max_affected": "all",
-    "seed": "7",
-    "repeat": "5",
-    "chaos": "[{at: 10s, partition: {isolate: leader}, for: 5s}]",
-    "check": "[linearizable, raft-safety]",
-    "expect": '["availability >= 95%"]',
-    "record": "history",
-    "final": "{wait: 5s}",
-    "hunt": "{calm: 2s, vary: {cluster.nodes: [3, 5]}}",
-    "vary": "{cluster.nodes: [3, 5], system.raft.reads: [log, lease]}",
-    "calm": "2s",
+    "regions": "{us-east-1: 2, eu-west-1: 1}",
+    "cpu": "{message: 50us, byte: 5ns}",
+    "vary": "{cluster.nodes: [3, 5]}",
     "outside": "[{crash: {nodes: random}}]",
-    "sometimes": '["snapshots_installed >= 1"]',
-    "claim": '[{id: C1, says: "a median of 3 ms", metric: latency_p50_ms, figure: 3ms}]',
-    "size": "{given: {writes: 20000/s, record: 200 B}, sums: {log: writes * record}}",
     "given": "{writes: 20000/s, record: 200 B}",
     "sums": "{log: writes * record}",
-    "sum": "writes * record",
-    "measured": "throughput_ops_s",
-    "run": "{writes: 200/s}",
-    "nodes": "5",
-    "regions": "{us-east-1: 2, eu-west-1: 1}",
-    "latency": "aws-2025",
-    "inside_region": "0.5ms",
-    "fsync": "5ms",
-    "disk_throughput": "200MB/s",
-    "cpu": "{message: 50us, byte: 5ns}",
-    "capacity": "machine.yaml",
-    "bandwidth": "1Gbit/s",
-    "density": "4",
-    "at": "10s",
-    "every": "20s",
-    "for": "5s",
+    "sequence": "[{wait: 1s}, {crash: {nodes: n1}, for: 2s}]",
 }
+"""Values of the keys whose shape their type does not show."""
+
+_SHORT_TYPES = {
+    r"a range of times such as .*": "time range",
+    r"a time such as 150ms or 2s": "time",
+    r"a (share|percentage) such as 5%": "percentage",
+    r"a bandwidth such as .*": "bandwidth",
+    r"a profile, round trips .*": "see below",
+    r"a whole number": "integer",
+    r"true or false": "boolean",
+    r"a (text|string)": "string",
+    r"^an? ": "",
+}
+"""A pattern in the allowed values -> its short form. The page defines the types that have a unit."""
 
 CHOICES = {
     "system": "a name and its settings",
@@ -85,13 +70,18 @@ def file_format_md() -> str:
 
 def _keys(model: type[FileModel]) -> str:
     """The table of a model's keys."""
-    examples = EXAMPLES | {name: example for name, (_, example, _) in MORE_STEP_KEYS.items()}
     rows = []
     for key, allowed, default, purpose in model_rows(model):
-        shown = default if default in ("required", "none") else f"`{default}`"
-        example = f"`{examples[key]}`" if key in examples else ""
-        rows.append((f"`{key}`", purpose, CHOICES.get(key, allowed), shown, example))
-    return table(("key", "meaning", "allowed values", "default", "example"), rows)
+        shown = {"required": "required", "none": ""}.get(default, f"`{default}`")
+        example = f", as in `{EXAMPLES[key]}`" if key in EXAMPLES else ""
+        rows.append((f"`{key}`", purpose + example, _short_type(CHOICES.get(key, allowed)), shown))
+    return table(("key", "meaning", "type", "default"), rows)
+
+
+def _short_type(allowed: str) -> str:
+    for pattern, short in _SHORT_TYPES.items():
+        allowed = re.sub(pattern, short, allowed)
+    return allowed
 
 
 def _words(list_name: str, heading: str) -> str:

@@ -23,7 +23,8 @@ def sentences(name: str, rows: Mapping[str, SettingRow]) -> str:
 def _values(row: SettingRow) -> str:
     """The allowed values. The keys of a mapping are left out: a table of them follows."""
     allowed = re.sub(r"(?<!such as )(?<!: )\{[^{}]*\}", "a mapping", row.what)
-    allowed = allowed.replace("list of a mapping", "list of mappings").replace("list of a text", "list of texts")
+    allowed = allowed.replace("list of a mapping", "list of mappings")
+    allowed = re.sub(r"list of a (text|string)", "list of strings", allowed)
     return allowed.replace(" or ", ", ", allowed.count(" or ") - 1)
 
 

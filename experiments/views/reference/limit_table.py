@@ -25,7 +25,7 @@ def limits_md() -> str:
     sections = {"Values": _general, "Keys": _key_limits, "The size of a run": _products, "The file": _file_limits}
     for title, limits_of in sections.items():
         rows = ((subject, limit if isinstance(limit, str) else f"{limit:,}") for subject, limit in limits_of())
-        parts += [f"## {title}", table(("what", "limit"), rows)]
+        parts += [f"## {title}", table(("quantity", "limit"), rows)]
     return fill_page("limits", limits=parts)
 
 
@@ -35,7 +35,7 @@ def _general() -> Iterator[tuple[str, int | str]]:
     yield "`beta`, `phi_threshold`, `length` of bursty_loss", "none"
     yield "a time", f"{quantities.LONGEST_NS // quantities.NS['d']}d"
     yield "a rate", f"{quantities.MAX_RATE:,.0f}/s"
-    yield "a share", "100%"
+    yield "a percentage", "100%"
     yield "`seed`", MAX_SEED
 
 
@@ -67,7 +67,7 @@ def _products() -> Iterator[tuple[str, int | str]]:
     yield "operations of a workload: `rate` or `phases` x `duration`", limits.MAX_OPERATIONS
     yield "final reads of a workload: its final calls x servers", limits.MAX_FINAL_READS
     yield (
-        "rounds of a closed loop: `clients` x `duration` / (`timeout`, or an answer's time)",
+        "rounds of a closed loop: `clients` x `duration` / (`timeout`, or the latency)",
         limits.MAX_ROUNDS,
     )
     periods = ", ".join(sorted({f"`{file_key(field)}`" for fields in limits.PERIODS.values() for field in fields}))

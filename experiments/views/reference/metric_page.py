@@ -4,37 +4,51 @@ import textwrap
 from collections.abc import Iterator
 
 from splitbrain.actors.errors import PASSED_ON
-from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.measure.metrics.queries import queries
+from splitbrain.experiments.measure.metrics import METRICS, Metric
 from splitbrain.experiments.views.reference.markup import code_list, escaped, fill_page, table
 
 WIDTH = 118  # line width, in characters
+_LABEL_SETS = {"clients": ("region", "op", "workload"), "phases": ("before", "during", "after", "phase")}
+"""The page's short names for labels that many metrics share."""
 
 
 def metrics_md() -> str:
     """The table of all metrics, and the longer explanations of some."""
-    rows = []
-    for name, metric in METRICS.items():
-        least = f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{metric.least:.1%}"
-        text = "see [its definition](#definitions)." if name in queries() else f"{metric.formula.removesuffix('.')}."
-        text += f" **Labels:** {', '.join(metric.labels)}." if metric.labels else ""
-        text += f" {metric.better.capitalize()} is better." if metric.better else ""
-        text += f" The smallest change that matters is {least}." if metric.least else ""
-        text += " It counts an [anomaly](results.md#anomalies)." if metric.is_anomaly else ""
-        rows.append((f"`{name}` ({metric.unit})", text))
-    parts = [table(("metric and unit", "meaning"), rows)]
+    rows = (
+        (_name(metric), metric.formula, _labels(metric), metric.better, _threshold(metric))
+        for metric in METRICS.values()
+    )
+    return fill_page(
+        "metrics",
+        passed_on=code_list(sorted(error.removeprefix("refused: ") for error in PASSED_ON)),
+        metrics=table(("metric", "meaning", "labels", "better", "threshold"), rows),
+        details=_details(),
+    )
+
+
+def _name(metric: Metric) -> str:
+    """The name, with the unit unless it is a count or the name already has it."""
+    is_obvious = metric.unit == "count" or metric.unit.replace("/", "_") in metric.name
+    return f"`{metric.name}`" if is_obvious else f"`{metric.name}` ({metric.unit.replace('share', 'fraction')})"
+
+
+def _labels(metric: Metric) -> str:
+    labels = ", ".join(metric.labels)
+    for name, members in _LABEL_SETS.items():
+        labels = labels.replace(", ".join(members), name)
+    return labels
+
+
+def _threshold(metric: Metric) -> str:
+    if metric.is_anomaly:
+        return "anomaly"
+    if not metric.least:
+        return ""
+    return f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{100 * metric.least:.3g}%"
+
+
+def _details() -> Iterator[str]:
+    """One paragraph for each longer explanation, with the metrics that share it."""
     for more in dict.fromkeys(metric.more for metric in METRICS.values() if metric.more):
         names = code_list(metric.name for metric in METRICS.values() if metric.more == more)
-        parts += [f"## {names}", escaped(textwrap.fill(more, WIDTH, break_on_hyphens=False))]
-    reasons = code_list(sorted(error.removeprefix("refused: ") for error in PASSED_ON))
-    steps = (f"-- {query.rows}\n{query.as_step}" for name, query in queries().items() if name not in METRICS)
-    steps_sql = "```sql\nWITH\n" + ",\n\n".join(steps) + "\n```"
-    return fill_page("metrics", passed_on=reasons, metrics=parts, queries=_queries(), steps=steps_sql)
-
-
-def _queries() -> Iterator[str]:
-    """The definition of each metric that has a query, and that query."""
-    for name, query in queries().items():
-        if name in METRICS:
-            yield escaped(textwrap.fill(f"**`{name}`**: {METRICS[name].formula}.", WIDTH, break_on_hyphens=False))
-            yield f"```sql\n-- {query.rows}\n{query.sql}\n```"
+        yield escaped(textwrap.fill(f"**{names}.** {more}", WIDTH, break_on_hyphens=False))

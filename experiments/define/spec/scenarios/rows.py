@@ -67,7 +67,7 @@ def max_places(tree: Tree) -> int | None:
         return None
     if limit is None or (type(limit) is int and limit > 0):
         return limit
-    raise InvalidFile([tree.problem((SCENARIOS, MAX_PLACES), "write a whole number above 0, or null for all places")])
+    raise InvalidFile([tree.problem((SCENARIOS, MAX_PLACES), "write a whole number above 0, or null for all targets")])
 
 
 def _extended(tree: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:

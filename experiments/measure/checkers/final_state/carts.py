@@ -128,6 +128,8 @@ def carts_kept(
     remove that did not find its item may still have been carried out. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
 
+    Corner cases:
+
     Unknown if a read during a fault, or soon after a fault or that item's change, lacks an add or a remove.
 
     Args:

@@ -22,6 +22,8 @@ def counts_kept(
     Unanswered and concurrent additions may or may not be included. Sound, if regions had time to receive all changes
     before the last reads (`settle`).
 
+    Corner cases:
+
     Unknown if a read during a fault, or soon after a fault or a change, shows a sum that missing changes may explain.
 
     Args:

@@ -207,7 +207,7 @@ def _until(run: Recording, end_ns: int, *kinds: type[Event]) -> Iterator[Observe
 def delivered(
     history: Sequence[Operation], events: Iterable[Observed] = (), *, run: Recording | None = None
 ) -> Verdict:
-    """In the last read each acknowledged message has had its effect, none has had it twice, and no refused one has any.
+    """By the last read, each acknowledged message has taken effect exactly once, and no refused one has.
 
     Sound and complete for that read, if all messages in flight have been handled by then, and messages are unique.
 
@@ -220,7 +220,7 @@ def delivered(
         return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
     anomalies = {
         "message-lost": [_case("{} was acknowledged, and had no effect", message) for message in effects.lost],
-        "message-doubled": [_case("{} had its effect twice", message) for message in effects.doubled],
+        "message-doubled": [_case("{} took effect twice", message) for message in effects.doubled],
         "message-phantom": [
             _case("{} had an effect, but was refused or not sent", message) for message in effects.phantom
         ],

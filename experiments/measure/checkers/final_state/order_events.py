@@ -18,11 +18,13 @@ READS, ADDS = ("read",), ("add",)
 
 
 def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE) -> Verdict:
-    """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
+    """The last read shows each acknowledged order with exactly one event, and no event without its order.
 
     No order is stored twice, and no refused order is stored.
 
     Sound and complete for that read, if all orders and events in flight have been handled by then.
+
+    Corner cases:
 
     Unknown if events are missing during a fault or a retry between services or soon after, or only those of the
     latest orders.

@@ -19,9 +19,10 @@ METHOD = "the final reads at each server"
 
 
 def servers_answer(run: Recording) -> Verdict:
-    """Every program answers a final read, with a value or an error. Hunts of programs add this check.
+    """Every program responds to a final read with a value or an error. Hunts of programs add this check.
 
-    A real server must answer with a value, or redirect to one that does, since its errors include the lack of a leader.
+    A real server must respond with a value, or redirect to one that does, since its errors include the lack of a
+    leader.
 
     Returns: unknown without final reads, or if their answers may only be late.
     """
@@ -44,11 +45,11 @@ def _verdict(run: Recording, *, is_real: bool = False) -> Verdict:
         keeps_failing = len(outcomes) > 1 and "ok" not in outcomes
         if has_timed_out or (is_real and keeps_failing):
             calm_s = (first.invoke_ns - run.final.healed_ns) / 1e9
-            what = f"{server} answers no {first.function}, even after {calm_s:.0f} s without faults"
+            what = f"{server} responds to no {first.function}, even after {calm_s:.0f} s without faults"
             what += "" if has_timed_out else f" ({first.error})"
             silent.append({"operation": index, "what": what, "about": {"nodes": (server,)}})
     if silent and any(late.time_ns > (run.final.reads_from_ns or 0) for late in of_kinds(run.events, AnswerIgnored)):
-        return verdict_of({}, checked=len(reads), method=METHOD, unknown="answers came after the clients' time-out")
+        return verdict_of({}, checked=len(reads), method=METHOD, unknown="responses came after the clients' timeout")
     if is_real and not silent and (reason := why_unfinished(run, final_reads(run))):
         return verdict_of({}, checked=len(reads), method=METHOD, unknown=reason)
     return verdict_of({"no-answer": silent}, history=run.history, checked=len(reads), method=METHOD)

@@ -187,8 +187,8 @@ def context_sessions(
 ) -> Verdict:
     """A process that has read or written a value finds it again later, or a newer one in its place.
 
-    A value that it has deleted, or has seen disappear, does not come back. These are read your writes and monotonic
-    reads (Terry and others, "Session guarantees for weakly consistent replicated data", 1994), each process a session.
+    A value that it has deleted, or has seen disappear, does not come back. These are the guarantees "read your writes"
+    and "monotonic reads" (Terry and others, 1994), with each process as a session.
     """
     resent, checked = resends_in(events), 0
     missed: list[Finding] = []

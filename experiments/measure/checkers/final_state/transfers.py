@@ -72,9 +72,11 @@ def transfers_kept(
 ) -> Verdict:
     """The last read of a customer's accounts has each transfer that was acknowledged, once, and none that has failed.
 
-    A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
-    count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
-    abandoned transfer takes longer to end although nothing delays it.
+    A transfer without a response may have been executed, but only as a whole. No account is ever below 0. A last read
+    does not count if a transfer of that customer was under way, or was given up less than a second before. Sound,
+    unless an abandoned transfer takes longer to end although nothing delays it.
+
+    Corner cases:
 
     Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or soon
     after.
@@ -106,14 +108,14 @@ def transfers_kept(
         if allowed is None or shown in allowed:
             continue
         if _has_parts_of(allowed, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
-            unfinished.append(read.finding(", a part of a transfer that had no answer"))
+            unfinished.append(read.finding(", a part of a transfer that got no response"))
         else:
             unexplained.append(read.finding(", which no combination of whole transfers explains"))
     below = [read.finding() for read in reads if min(read.balances.values()) < 0]
     unknown = "" if quiet else TOO_SOON if reads else UNREAD
     suspected = None
     if None in possible.values():
-        unknown = "too many transfers had no answer"
+        unknown = "too many transfers got no response"
     elif unfinished:
         suspected = violation_of("unexplained", unfinished[0], history)
         unknown = too_soon(suspected.text, settle.after_fault_ns)

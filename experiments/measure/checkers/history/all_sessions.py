@@ -19,8 +19,10 @@ ALL = {**GUARANTEES, "causal": causal, "pram": pram}
 def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """All session guarantees at once: read your writes, monotonic reads and writes, writes follow reads, causal, PRAM.
 
-    Invalid if one of them is violated, with the anomalies of each by its name. Unknown if all are unknown: a key
-    can't be checked, or nobody read. A guarantee that no operation could violate leaves the verdict to the others.
+    Invalid if one of them is violated, with the anomalies of each by its name. Unknown if all are unknown: a key can't
+    be checked, or nobody read. A guarantee that no operation could violate leaves the result to the others.
+
+    Corner cases:
 
     They apply to keys where no value is written twice, the initial one included, and to append-only lists. A read of a
     value that nobody wrote violates `read-your-writes`, `causal` and `pram`, and makes the others unknown. `sequential`

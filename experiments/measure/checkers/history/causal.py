@@ -27,9 +27,9 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict
 def causal(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """A process that has seen a write also sees everything that the writer had seen before it.
 
-    Causal order: each process's own order, and from a write to its reads. Forbidden are: a cycle of that order; a read
-    of a value that was never written; a read of a version (or of none) though a causally newer one comes before the
-    read; and reads of one process that no order of all writes explains, if it respects the causal order.
+    The causal order consists of each process's own order, and leads from each write to its reads. The check fails on a
+    cycle in that order, on a read of a value that was never written, and on a read that misses a causally earlier
+    write. It also fails if no causal order of all writes explains the reads of some process.
 
     Sound and complete for causal memory (CM) where each value is written once; other keys give unknown. A write of
     unknown outcome counts if it was read.

@@ -26,13 +26,16 @@ def convergence(
     faults: Sequence[FaultRecord] = (),
     within_ns: int = WITHIN_NS,
 ) -> Verdict:
-    """Once all writes to a key and all faults have been over for `within_ns`, all reads of it return the same value.
+    """Once all writes to a key and all faults have been over for `within`, all reads of it return the same value.
 
-    Replicas that are never read can't be checked. A key is left out if some write was never answered, or if fewer than
-    two processes read it after the last one. If it was not read twice after that time, it is enough that the last reads
-    of all processes agree; if they don't, it is unknown. Lists are compared item by item, in order.
+    Replicas that are never read can't be checked. In a run with a final phase, the final reads of each key must agree,
+    even after writes that got no response.
 
-    In a run with a final phase the final reads of each key must agree, also after writes that were never answered.
+    Corner cases:
+
+    A key is left out if some write was never answered, or if fewer than two processes read it after the last one. If it
+    was not read twice after that time, it is enough that the last reads of all processes agree; if they don't, it is
+    unknown. Lists are compared item by item, in order.
     """
     healed_ns = max((fault.healed_ns or fault.injected_ns for fault in faults), default=-1)
     diverged, too_early, judged, keys = [], [], 0, 0

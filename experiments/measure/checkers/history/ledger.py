@@ -36,14 +36,14 @@ class AccountState(NamedTuple):
 
 
 def ledger(history: Sequence[Operation]) -> Verdict:
-    """All answers about an account fit one sequence of movements, in which each movement occurs once.
+    """All responses about an account fit one sequence of movements, in which each movement occurs once.
 
     Each version has one balance, whichever operation reports it: the movement itself, a read of a snapshot and the
     later events, a query for a past moment, or a read model. That balance is the previous one plus the movement. No
     account is below 0, and no refused movement is included.
 
-    Sound, also for read models, which may lag. Complete for each movement where answers report both the version before
-    it and the version after it.
+    Sound, also for read models, which may lag. Complete for each movement where responses report both the version
+    before it and the version after it.
     """
     refuse_unknown(history, FUNCTIONS, "ledger")
     answers: dict[str, list[AccountState]] = defaultdict(list)
@@ -64,7 +64,7 @@ def ledger(history: Sequence[Operation]) -> Verdict:
         history=history,
         checked=checked,
         method="the balance at each version",
-        unknown="" if checked else "no answer",
+        unknown="" if checked else "no operation got a response",
     )
 
 
@@ -85,7 +85,7 @@ def judged(told: Sequence[AccountState], open_moves: int) -> Iterator[tuple[str,
         if by_version.setdefault(answer.version, answer[3:]) != answer[3:]:
             cents, at_ns = by_version[answer.version]
             other = cents if cents != answer.cents else f"the timestamp {at_ns} instead of {answer.at_ns}"
-            yield "two-balances", answer.case(f", but another answer reports {other}")
+            yield "two-balances", answer.case(f", but another response reports {other}")
         if answer.cents < 0:
             yield "below-zero", answer.case("")
     moves = {answer.version: answer for answer in told if answer.operation.function == MOVES}

@@ -20,8 +20,8 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict
 def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """All processes see the writes of one process in the order in which it made them.
 
-    For each process all writes and its own reads are put in one order: as long as a write must come before a read of
-    another value, it must come before that value's write. PRAM is violated iff that leads to a cycle.
+    For each process, the checker looks for one order of all writes and of that process's own reads. The check fails if
+    the constraints on that order form a cycle.
 
     Sound and complete where each value is written once; other keys give unknown.
     """

@@ -30,16 +30,20 @@ NO_DRAIN = "the run has no final drain; use the workload queue"
 def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = None) -> Verdict:
     """Each element that was certainly put into the queue comes out once, and in order.
 
-    `lost`: it never came out, though after its enqueue had ended the queue was seen empty (by a dequeue that found
-    nothing, or a drain) or got an element that did come out. Each dequeue of unknown outcome may have taken one of
-    these. `duplicated`: it came out more often than clients tried to put it in. `phantom`: it was never put in.
-    `premature`: it came out before its enqueue began. `out-of-order`: it was enqueued wholly before another, and came
-    out wholly after it. `left`: it did not come out, but may still be in the queue.
+    The check reports elements that are `lost`, `duplicated`, `phantom` (never enqueued), `premature` (dequeued before
+    their enqueue began) or `out-of-order`. It is sound. For full linearizability, use the model `fifo-queue`.
 
-    Sound. Not complete for linearizability: `fifo-queue` is. Complete for these properties, except that
-    `out-of-order` reports one case for each element, and does not check the order within a drain.
+    Corner cases:
 
-    If a run's final drain does not finish, nothing counts as lost, and the verdict is at best unknown.
+    An element is `lost` if it never came out, although after its enqueue the queue was seen empty, or received an
+    element that did come out. Each dequeue of unknown outcome may have taken one of these. An element is `out-of-order`
+    if it was enqueued wholly before another, and came out wholly after it. It is `left` if it did not come out, but may
+    still be in the queue.
+
+    The check is complete for these properties, except that `out-of-order` reports one case for each element, and does
+    not check the order within a drain.
+
+    If a run's final drain does not finish, nothing counts as lost, and the result is at best unknown.
     """
     return _verdict(history, ordered=ordered, initial=initial)
 

@@ -30,7 +30,7 @@ def replicated_set(run: Recording) -> Verdict:
     """The final read of every server has each element that was acknowledged, or that any earlier read returned.
 
     Earlier reads may be stale. But no read may return an element twice, or one that no client has sent, or one whose
-    add got a definite error. `set-full`, which Maelstrom uses, judges only the last read of all servers together.
+    add got a definite error. `set-full`, which Maelstrom uses, checks only the last read of all servers together.
 
     Returns: unknown if a server never answered its final read, unless the other reads prove a violation.
     """

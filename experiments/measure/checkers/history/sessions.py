@@ -62,8 +62,12 @@ def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
     """The writes of a process become visible in their order.
 
     Only reads show it: a violation is a reader that sees a write, and then misses an earlier write of the same process,
-    to any key. (On one key it is also reported as one of monotonic reads: the history can't show whether the writes or
-    the reads went wrong.) Sound and complete in the sense of `read-your-writes`.
+    to any key. Sound and complete in the sense of `read-your-writes`.
+
+    Corner cases:
+
+    On one key, it is also reported as a violation of monotonic reads, because the history can't show whether the writes
+    or the reads went wrong.
     """
     return _judge(history, Guarantee("monotonic-writes", successive_reads, (successive_writes,)), initial)
 

@@ -41,6 +41,8 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     answered count as `recovered` if they are there. (Jepsen's set checker, which however accepts an element whose add
     failed.)
 
+    Corner cases:
+
     Each key is a separate set. `remove` is not supported; the model `linearizable-set` has it. Of a history file only
     the last read counts, even if several are marked as final.
     """

@@ -27,6 +27,8 @@ def streams(history: Sequence[Operation]) -> Verdict:
     writer: of two appends that expect the same version, one is refused. No event of a refused append is stored, and no
     event twice. A read up to a time shows what was acknowledged until then; other reads may be stale.
 
+    Corner cases:
+
     Sound, because the store gives two events the same time only if they were appended together. Complete for the events
     that were read, and for appends that were acknowledged with the same version.
     """

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.recording.programs import server_names
 
 
 def unique_ids(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
-    """No two operations are answered with the same identifier, whatever their function. Sound and complete."""
+    """No two operations return the same identifier, whatever their function. Sound and complete."""
     return _verdict(history, {})
 
 

@@ -58,6 +58,8 @@ class Undone(NamedTuple):
 def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     """Every operator command is done, refused or withdrawn. A command that all servers refused is not done later.
 
+    Corner cases:
+
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
     before the named servers have become the voters. Once the last command that names a server of a ring is reported as
@@ -87,7 +89,7 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     late = [command for command in late if command.command in saved or _was_received(recording, command.given_ns, gone)]
     late += _unanswered_retries(recording, fault_free_ns, within_ns)
     if late and _nobody_leads(recording):
-        reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
+        reason = f"{late[0].text}; but there is no leader, which the check `liveness` covers"
         return Verdict(valid="unknown", checked=given, reason=reason)
     first = next(iter(late or ignored), None)
     return Verdict(
@@ -177,7 +179,7 @@ def _unanswered_retries(recording: Recording, fault_free_ns: int, within_ns: int
         if again_ns <= min(
             at_ns + RESENDS * RESEND_INTERVAL_NS, recording.asked_until_ns, recording.end_ns - within_ns
         ):
-            text = f"{command_text(event, at_ns)} was sent again as asked, and got no answer"
+            text = f"{command_text(event, at_ns)} was sent again as asked, and got no response"
             yield Undone(text, at_ns, True, event.may_fail, number)
 
 

@@ -54,6 +54,8 @@ class Episode(NamedTuple):
 def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     """No server is suspected without a cause, and all others notice a crash within the bound.
 
+    Corner cases:
+
     A crash or a pause is a cause to suspect the servers that it hits. One cut link is a cause for its two ends to
     suspect each other, and for nobody else: SWIM meets that only if its indirect probes work. A cause lasts until
     all servers have run without a fault for the bound; the suspicion must be over by then. Suspicions after any other

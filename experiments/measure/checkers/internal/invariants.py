@@ -20,12 +20,14 @@ from splitbrain.experiments.measure.recording.partial import NotRecorded
 def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool = True) -> Verdict:
     """After each message and timer, every server's state satisfies the invariants that its protocol asserts.
 
-    Some bugs change no answer. For example, resending entries that a follower is known to hold only costs time.
-    A protocol states its invariants in `Actor.check`, `Actor.check_with_peers` and `Actor.grows`.
+    Some bugs change no response. For example, resending entries that a follower is known to hold only costs time. A
+    protocol states its invariants in `Actor.check`, `Actor.check_with_peers` and `Actor.grows`.
     `Actor.check_with_history` also gets history variables, and has the same limits as `check_with_peers`.
 
     The simulator checks the invariants that you write even if the file does not list this check. Those of built-in
     systems are checked only if it does.
+
+    Corner cases:
 
     These methods can't be `async` or yield, and a run under `python -O` is refused. `check_with_peers` is not called in
     a replay on Ray, nor for a Raft inside another actor; a replicated service that defines it gets unknown.

@@ -47,33 +47,33 @@ def liveness(
     deciders: Sequence[NodeId] | None = None,
     in_groups: bool = False,
 ) -> Verdict:
-    """Once all faults are over, requests are answered within `within_ns`: of the whole system, and of each key.
+    """Once all faults are over, requests get a response within the bound `within`, overall and for each key.
 
-    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It checks the recovery phase, from
-    the end of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service
-    that gets requests in that phase is checked, by those of clients and of other services. It is invalid if for that
-    long
+    Write `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It checks the recovery phase, which lasts from the
+    end of the last fault to the end of the workload, and must be at least as long as the bound. Without `of`, it checks
+    each service that receives requests in that phase. The check fails if, for the length of the bound,
 
     - requests are pending, apart from pauses of at most half the bound, and none is answered; or
-    - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
-      more must have failed in a row than the failures of other requests explain. So a key that is requested only
-      once shows no hang. A transaction of several keys is checked by its function, and its abort is an answer.
+    - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or more
+      must have failed in a row than the failures of other requests explain. So a key that is requested only once shows
+      no hang. A transaction of several keys is checked by its function, and its abort is a response.
 
-    An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
-    `busy` are not answers. But where a service sheds the requests of some keys and answers others, or a rate limit
-    refuses all, the verdict is unknown. A request that a fault may have lost does not count while its client waits long
-    for it.
+    A response is `ok`, or a definite no such as `refused: ...` or a failed compare. Timeouts, `no-leader`, `failed` and
+    `busy` are not responses. If a service sheds the requests of only some keys, or a rate limit refuses all requests,
+    the result is unknown. A request that a fault may have lost does not count while its client is still waiting for it.
 
     Without `within` the bound is 10 s, or if that is more, three times the longest wait of the services plus twice the
     longest time that a request took. Each duration in the settings of your own class counts as a wait, unless the class
     declares `longest_wait_ns`. A `within` must allow for the same: detecting a failure, an election, a client's
-    time-out, and some round trips.
+    timeout, and some round trips.
 
-    A fault that lasts to the end excuses a wait, so the verdict is valid or unknown; unless it hits only a minority of
-    a system that declares its voters (`Actor.deciders`), as Raft and replicated services do, and no client. It also
-    excuses a wait if `routing.failover` keeps a workload's clients with the faulty servers.
+    Corner cases:
 
-    The verdict is also unknown where Raft guarantees nothing: for a leader that gets enough messages through to stay
+    A fault that lasts to the end excuses a wait, so the result is valid or unknown. The exception is a fault that hits
+    only a minority of a system that declares its voters (`Actor.deciders`), as Raft and replicated services do, and no
+    client. A wait is also excused if `routing.failover` keeps a workload's clients with the faulty servers.
+
+    The result is also unknown where Raft guarantees nothing: for a leader that gets enough messages through to stay
     leader but too few to make progress, and for a learner that blocks all other servers.
 
     Args:
@@ -120,7 +120,7 @@ def liveness(
         since_ns, keys = unexplained[0].since_ns, keys_of(unexplained)[:MOST_ITEMS]
     elif not answers and not any(_overlaps(operation, phase) for operation in history):
         reason = NO_REQUESTS
-    method = "the longest wait for an answer in the calm"
+    method = "the longest wait for a response in the recovery phase"
     violations = (_stall(reason, keys, since_ns, phase, topology),) if valid is False else ()
     return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence, violations=violations)
 
@@ -187,7 +187,7 @@ def liveness_of(run: Recording) -> Verdict:
     if verdict.valid is False and "liveness" not in run.within_ns and (fitted_ns := _fitted_ns(run)) > WITHIN_NS:
         stalled, verdict = verdict.reason, within(fitted_ns)
         if verdict.valid == "unknown" and not verdict.evidence:  # the recovery phase is shorter than that bound
-            remedy = f"the time-outs of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
+            remedy = f"the timeouts of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
             verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
     if verdict.valid is False and (
         lasting := [excuse.fault for excuse in excuses if not excuse.traits.only_adds_servers]
@@ -288,10 +288,12 @@ def stable_leader(
     within_ns: int = WITHIN_NS,
     deciders: Sequence[NodeId] | None = None,
 ) -> Verdict:
-    """Once all faults are over for `within_ns`, the leader stays: no server from outside can replace it.
+    """Once all faults have been over for the bound `within`, no returning server replaces the leader.
 
-    This holds of a Raft with pre-votes and CheckQuorum; the plain algorithm lets a server that comes back unseat its
+    This holds for Raft with pre-vote and CheckQuorum. The plain algorithm lets a server that comes back unseat its
     leader once, and one that receives no messages again and again (Ongaro's thesis, 2014, §9.6).
+
+    Corner cases:
 
     A leader may hand over to a server with a higher priority. It is unknown for many Raft groups,
     which move leadership by themselves.
@@ -332,7 +334,7 @@ def stable_leader(
     return Verdict(
         valid=False if replaced else True if held else "unknown",
         checked=len(held),
-        method="elections in the calm",
+        method="elections in the recovery phase",
         reason=reason or waited,
         evidence={"replaced": len({belief.term for belief in replaced}), "elections": len(elected)},
         violations=tuple(violations),
@@ -347,7 +349,7 @@ LIVENESS = Checker(
     fits_bound=True,
     properties=("liveness", "availability"),
     bytes_an_operation=0,
-    why_delay_fails="it gives the system a limited time to answer again",
+    why_delay_fails="it gives the system a limited time to respond again",
 )
 
 STABLE_LEADER = Checker(

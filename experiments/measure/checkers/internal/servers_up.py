@@ -28,19 +28,23 @@ LATE_STOP = " If a `command` has stopped or removed it, raise that fault's `stop
 def servers_up(run: Recording) -> Verdict:
     """Every real server becomes ready, and none of its commands exits unless a fault kills it.
 
-    This check is always on for real servers. A server must be ready within `ready_within` before the run. After a
-    restart it must be ready at the run's end, or else within `restart_within` of the restart or of the time at which
-    the run became calm, whichever is later. The run waits that long, and a server without `restart` must not exit
-    meanwhile. A run is calm once its last fault has ended and no step starts a server any more; a rollout counts only
-    by its starts. Exempt are removed servers, those with files that `bit_rot` has damaged, and those that a `command`
-    may have stopped.
+    This check is always on for real servers and programs. A server must be ready within `ready_within` before the run,
+    and within `restart_within` after a restart, not counting time with faults. Programs must also follow the protocol,
+    and cause no message storm.
+
+    Corner cases:
+
+    After a restart it must be ready at the run's end, or else within `restart_within` of the restart or of the time at
+    which the recovery phase began, whichever is later. The run waits that long, and a server without `restart` must not
+    exit meanwhile. The recovery phase begins once the last fault has ended and no step starts a server any more; a
+    rollout counts only by its starts. Exempt are removed servers, those with files that `bit_rot` has damaged, and
+    those that a `command` may have stopped.
 
     A server with `restart` may exit, but further restarts give it no more time to become ready. It also fails the check
-    if it was restarted after the run had become calm and exited again with a status other than 0. It still passes if a
-    later start ends with status 0, or becomes ready and lasts twice as long as any that failed.
+    if it was restarted in the recovery phase and exited again with a status other than 0. It still passes if a later
+    start ends with status 0, or becomes ready and lasts twice as long as any that failed.
 
-    It is always on for programs too, which must also follow the protocol and cause no message storm. Under the workload
-    `echo`, they must answer each request that no fault has affected.
+    Under the workload `echo`, programs must respond to each request that no fault has affected.
 
     Returns: invalid with the server and the end of its log; unknown for an emulated system, if the run ends
         before a program has answered `init`, and if `power_loss` or `wipe` hits a server that wrote outside its folder.
@@ -132,7 +136,7 @@ def _doubts_of_programs(run: Recording) -> Iterator[str]:
         if silent := [server for server in run.topology.servers if server not in ready]:
             yield (
                 f"{run.topology.name(silent[0])} had not finished its handshake when the run ended. It must print its "
-                "answer to init, and flush its output; a program that starts slowly needs a longer run"
+                "response to init, and flush its output; a program that starts slowly needs a longer run"
             )
 
 

@@ -49,7 +49,7 @@ EXPLAINING_S = 10.0  # time limit for finding a key's shortest failing prefix, i
 SOON_S = 0.1  # the least time for that, even after the deadline
 SEARCH = "Wing-Gong search with Lowe's memoisation, just in time, key by key"
 ZONES = "zones of unique writes (Gibbons and Korach)"
-NOTHING_TESTED = "no operation has an answer that depends on the state, as a read has, so nothing was tested"
+NOTHING_TESTED = "no operation has a response that depends on the state, as a read has, so nothing was tested"
 
 
 class Anomaly(NamedTuple):

@@ -24,18 +24,18 @@ def linearizable_run(
     name: Callable[[NodeId], str] | None = None,
     models: Mapping[str, str] | None = None,
 ) -> Verdict:
-    """Every operation must look as if it happened at one moment between its call and its answer.
+    """Every operation must look as if it happened at one moment between its call and its response.
 
     So no read returns an older value than one that was already confirmed. The workload's model, such as a register,
-    defines the valid answers. Workloads with one model are checked together, and operations are numbered
-    among them. An operation without an answer may have happened at any later time, or never.
+    defines the valid responses. Workloads with the same model are checked together. An operation without a response may
+    have taken effect at any later time, or never.
 
-    Of transactions that append to lists, or read and write registers, each step is checked by itself: every single key
-    may be linearizable though the transactions are not serializable.
+    In transactions on lists or registers, each step is checked separately. So every key may be linearizable although
+    the transactions are not serializable.
 
     Keys are checked separately: in O(n log n) if a key has only reads and unique writes (Gibbons and Korach, 1997),
     otherwise by a search (Wing and Gong, 1993; Lowe, 2017). Sound, and complete up to the error of the clocks. The
-    problem is NP-complete, so the verdict is unknown if a search reaches its limits. It is also unknown if no answer
+    problem is NP-complete, so the result is unknown if a search reaches its limits. It is also unknown if no response
     depends on the state, as in a history of writes alone.
 
     Args:

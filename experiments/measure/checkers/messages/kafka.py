@@ -42,11 +42,14 @@ KEEPS_ALL = Policy()
 def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy | None = KEEPS_ALL) -> Verdict:
     """Transactions of `send` and `poll` on a log's partitions: each partition is one sequence, for writers and readers.
 
-    A record can be lost (acknowledged but never polled, although a later offset was), skipped (only other readers got
-    it), duplicated, out of its sender's order, never sent, or sent by a failed transaction (`G1a`). A process continues
-    where it stopped, and gets the records of a failed transaction again; only after `subscribe` may its position move
-    at any time. Transactions take effect at one moment, so none reads what a later one sent (`G1c`), or what it sent
-    itself. Their records may be interleaved. A committed offset must be listed later.
+    The check reports records that are lost (acknowledged but never polled, although a later offset was), skipped,
+    duplicated, out of their sender's order, never sent, or sent by a failed transaction (`G1a`). No transaction may
+    read what a later one sent (`G1c`), or what it sent itself. A committed offset must be listed later.
+
+    Corner cases:
+
+    A process continues where it stopped, and receives the records of a failed transaction again; only after `subscribe`
+    may its position move at any time. The records of transactions may be interleaved.
 
     Records that a committed transaction of the system `log-client` polled are not delivered again: its group has
     consumed them. Other histories do not say whether offsets were committed with transactions, so there, as in Jepsen's
@@ -61,9 +64,9 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
     checker, unseen records are no error, sends must keep their order across `assign` and `subscribe`, and write cycles
     (`G0`) are not listed.
 
-    The workload `kafka-log` is judged by Maelstrom's protocol: a poll must begin at the offset that it requests, and a
-    committed offset may be listed too low, but must not pass a record that was not committed. With a final phase, a
-    record that no poll returns is an error (`unseen`).
+    The workload `kafka-log` is checked against Maelstrom's protocol: a poll must begin at the offset that it requests,
+    and a committed offset may be listed too low, but must not pass a record that was not committed. With a final phase,
+    a record that no poll returns is an error (`unseen`).
 
     Args:
         policy: what the log may remove; None if that is not known.

@@ -23,7 +23,7 @@ POLLS: dict[int, Any] = {1: Any, 2: tuple[str, tuple[tuple[Any, Records], ...] |
 """Length of a poll step -> its type."""
 OFFSETS = tuple[tuple[Any, int | float | None], ...]
 
-STEP = "[send partition value] with [offset value] in its answer, or [poll] with {partition: [[offset value]]}"
+STEP = "[send partition value] with [offset value] in its response, or [poll] with {partition: [[offset value]]}"
 OF_KAFKA_LOG = (
     "this is a history of the workload kafka-log, which can be checked only as a run, without --model: "
     "splitbrain check store/latest, or splitbrain check @last"

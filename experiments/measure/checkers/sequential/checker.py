@@ -38,6 +38,8 @@ def sequential(history: Sequence[Operation], *, initial: Any = None, timeout_s: 
 
     Sound and complete, also if values are written more than once.
 
+    Corner cases:
+
     The problem is NP-complete. The search is fastest if each value is written once, and gives up after 60 s or
     `--timeout`. Long histories with few distinct values, stale reads and many unanswered writes may stay unknown.
 

@@ -61,9 +61,9 @@ def _level(name: str) -> Checker:
         verdicts = [at_level(checker_of(part), part, run, name) for part in parts.values() or [[]]]
         return msgspec.structs.replace(worst_of(verdicts), checked=sum(verdict.checked for verdict in verdicts))
 
-    keeps.__doc__ = f"""Transactions keep the level {name}: {LEVELS[name].meaning}.
+    keeps.__doc__ = f"""Transactions satisfy {name}: {LEVELS[name].meaning}.
 
-    They are checked as by list-append, rw-register or predicate, by what they do.
+    The operations decide whether list-append, rw-register or predicate does the checking.
     """
     return Checker(
         name,

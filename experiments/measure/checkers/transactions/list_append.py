@@ -42,10 +42,11 @@ def list_append(
     twice. The longest read of a key shows the order of its appends; that gives the dependencies between transactions. A
     dependency cycle, or a read that no order allows, violates a level.
 
-    Sound: a level that is reported as broken is broken. Complete for what was read: appends that were never read have
-        no known order.
+    Sound. Complete for what was read, since appends that were never read have no known order.
 
-    An element that is appended twice makes the verdict unknown, unless a violation is found. The search for a short
+    Corner cases:
+
+    An element that is appended twice makes the result unknown, unless a violation is found. The search for a short
     cycle has a budget of steps; if that runs out, a cycle is reported without its transactions.
 
     Args:

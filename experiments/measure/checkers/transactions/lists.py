@@ -67,7 +67,9 @@ class Lists(NamedTuple):
 
 def lists_of(acts: MicroOps) -> Lists:
     """The lists of a history. Raises BadOperation if a read returned no list, or an append has no single element."""
-    _refuse(acts, (acts.kind == READ) & (acts.outcome == OK) & (acts.length == ALONE), "reads a value that is no list")
+    _refuse(
+        acts, (acts.kind == READ) & (acts.outcome == OK) & (acts.length == ALONE), "reads a value that is not a list"
+    )
     _refuse(acts, (acts.kind == APPEND) & (acts.length != ALONE), "appends something else than one value")
     row = np.flatnonzero((acts.kind == READ) & (acts.outcome == OK))
     reads = Reads(row, acts.node[row], acts.key[row], np.maximum(acts.length[row], 0), np.ones(len(row), np.bool_))

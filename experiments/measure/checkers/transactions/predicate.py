@@ -55,6 +55,8 @@ def predicate(
     Besides the `r` and `w` of registers there is `range`, with the key [low, high]: it returns [key, value] of all keys
     from low up to but not including high. A write of null deletes.
 
+    Corner cases:
+
     The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in use), P3 (phantoms: a range in
     which keys appear), predicate-many-preceders (two ranges of one transaction differ where they overlap, or a range
     misses a write of a transaction that is otherwise visible) and predicate-G2 (each transaction's range misses a key

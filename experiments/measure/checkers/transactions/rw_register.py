@@ -38,9 +38,11 @@ def rw_register(
 
     Sound: a level that is reported as broken is broken.
 
+    Corner cases:
+
     If one order of two writes would create a cycle, the other is assumed; this is done in windows of 1,000
     transactions. A read of a deleted key or of a repeated value has several possible writers. At most 200 choices are
-    tried, and 4 in a long history; if they don't decide, the verdict is unknown.
+    tried, and 4 in a long history; if they don't decide, the result is unknown.
 
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.

@@ -51,7 +51,7 @@ def section_of(tree: Tree) -> Section:
     assert isinstance(tree.value, dict)
     if SECTION not in tree.value:
         message = (
-            "there is no section size:, whose formulas this command evaluates; see reference/planning.md in the manual"
+            "there is no section `size:`, whose formulas this command evaluates; see guides/planning.md in the manual"
         )
         raise InvalidFile([tree.problem((), message)])
     try:
@@ -149,7 +149,8 @@ def _claimed(written: SizeFile, results: Quantities, errors: list[Finding]) -> M
         ranges[name] = claimed
         if not claimed.holds(result, formula.within) and not formula.because:
             message = (
-                f"the result is {text_of(result.to(claimed.least.units))}; say what is wrong in the text: because: ..."
+                f"the result is {text_of(result.to(claimed.least.units))}; say why the published value differs: "
+                "because: ..."
             )
             errors.append((("sums", name, "says"), message))
     return ranges

@@ -47,7 +47,9 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
         results.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (baseline, _), *others = results
     if not is_healthy(baseline):
-        raise FabricError("on Ray clients are not served even without the trigger; is the machine too small or busy?")
+        raise FabricError(
+            "on Ray, requests are not answered on time even without the trigger; is the machine too small or busy?"
+        )
     return [
         Confirmation(
             tipping.trigger.sizes[side],

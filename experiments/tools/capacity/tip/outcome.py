@@ -115,11 +115,13 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         phrases = []
         if case.down_in is not None:
             seed, duration_ns = case.down_in
-            phrases.append(f"clients are not served at the end of a run of {duration_ns / 1e9:g} s with seed {seed}")
+            phrases.append(
+                f"requests are not answered on time at the end of a run of {duration_ns / 1e9:g} s with seed {seed}"
+            )
         if not case.is_late and (late := case.late_from()) is not None:
             phrases.append(f"recovers late from {self.size(late)}")
         if case.is_rising:
-            phrases.append("the point rises with more time, so it may only be slow to recover")
+            phrases.append("the tipping point rises in longer runs, so it may only be slow to recover")
         if above := case.exceptions():
             phrases.append(f"not monotonic, it recovers from {', '.join(map(self.size, above))}")
         return phrases

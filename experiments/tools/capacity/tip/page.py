@@ -16,12 +16,13 @@ from splitbrain.experiments.views.report.words import table
 
 KEYS = (
     *(Key("box", colour, MEANINGS[sign]) for sign, colour in COLOURS.items()),
-    Key("point", "--ink", "back with a seed that is not back from a smaller size"),
+    Key("point", "--ink", "recovers, although the same seed does not recover from a smaller size"),
 )
 ABOUT = (
-    "A service has recovered if, in the last part of a run, its clients get at least 90% of the timely answers that "
-    "they get without the trigger, with the same seed, and no group of them is still down. Each bar goes over all "
-    "sizes of the trigger, a tenth apart. A size that was tried has the colour of its worst seed; the others are blank."
+    "A service has recovered if, in the last part of a run, its clients get at least 90% of the on-time responses "
+    "that they get without the trigger, with the same seed, and no client group is still down. Each bar covers all "
+    "sizes of the trigger, a tenth apart. A size that was tried has the colour of its worst seed; the others are "
+    "blank."
 )
 
 
@@ -64,11 +65,15 @@ def _banner(outcome: Outcome) -> Markup:
     reasons = [h("p", f"Of the changes tried, it moves most with {most}.")] if moved else []
     words, longest = outcome.words(base), longest_text(base)
     if base.is_down:
-        return verdicts.banner("bad", "Down without a trigger", "Clients are not served even without it.", reasons)
+        return verdicts.banner(
+            "bad", "Down without a trigger", "Requests are not answered on time even without it.", reasons
+        )
     if outcome.has_point(base):
         summary = f"From a size of {words}, not by the end of runs of {longest}."
         if base.is_rising:
-            return verdicts.banner("unsure", "Not recovered yet", f"{summary} The point rises with more time.", reasons)
+            return verdicts.banner(
+                "unsure", "Not recovered yet", f"{summary} The tipping point rises in longer runs.", reasons
+            )
         return verdicts.banner("bad", "It does not recover", summary, reasons)
     if base.is_late:
         return verdicts.banner("unsure", "It recovers late", f"It {words}, within runs of {longest}.", reasons)

@@ -42,7 +42,9 @@ def split_size(value: Any) -> tuple[Decimal, str]:
     """The number and the unit of a size. Raises BadRequest if it is none."""
     match = _SIZE.fullmatch(str(value).strip())
     if match is None or isinstance(value, bool):
-        raise BadRequest(f"{value} is not a size of a trigger; vary a time such as 2s, a share such as 5%, or a number")
+        raise BadRequest(
+            f"{value} is not a size of a trigger; vary a time such as 2s, a percentage such as 5%, or a number"
+        )
     return Decimal(match[1]), match[2]
 
 

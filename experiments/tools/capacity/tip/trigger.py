@@ -48,7 +48,7 @@ def trigger_of(tree: Tree, said: str | None) -> Trigger:
     step, value = _at(tree, parts[: index + 1]), _at(tree, parts)
     least, dots, most = range_text.partition("..")
     if range_text and not dots:
-        raise BadRequest(f"--trigger {said}: write a range behind the path, such as 10ms..{range_text}")
+        raise BadRequest(f"--trigger {said}: write a range after the path, such as 10ms..{range_text}")
     if value is None or step is None:
         raise BadRequest(
             f"--trigger {path}: the file has no such size; it has {_candidates_text(tree) or 'no step to vary'}"
@@ -62,7 +62,7 @@ def step_in(plan: Plan, trigger: Trigger) -> Step:
     """The trigger's step in a plan. Raises BadRequest if it does not begin and end at known times."""
     step = next(candidate for candidate in plan.chaos if candidate.key == trigger.key)
     if step.at_ns is None or step.for_ns is None or step.jitter_ns or step.shortest_ns is not None:
-        raise BadRequest(f"the trigger, {trigger.path}, needs `at` and `for` as fixed times, for its begin and end")
+        raise BadRequest(f"the trigger, {trigger.path}, needs `at` and `for` as fixed times, for its start and end")
     return step
 
 
@@ -78,9 +78,9 @@ def recovery_window(largest: Plan, trigger: Trigger) -> Window:
     if rest_ns < LEAST_REST * timeout_ns:
         needed_s = -(-(ends_ns + LEAST_REST * timeout_ns) // 10**9)
         raise BadRequest(
-            f"the run ends {max(0, rest_ns) / 1e9:g} s after the largest trigger ({trigger.path}={trigger.sizes[-1]}), "
-            f"and clients wait for up to {timeout_ns / 1e9:g} s: too short to see whether the service comes back. "
-            f"Give it {needed_s} s or more: --set duration={needed_s}s"
+            f"the run ends {max(0, rest_ns) / 1e9:g} s after the largest trigger "
+            f"({trigger.path}={trigger.sizes[-1]}), and clients wait for up to {timeout_ns / 1e9:g} s: too short to "
+            f"see whether the service recovers. Give it {needed_s} s or more: --set duration={needed_s}s"
         )
     return Window(largest.duration_ns - rest_ns // 2, largest.duration_ns)
 
@@ -91,7 +91,7 @@ def _default_path(tree: Tree) -> str:
         return paths[0]
     if not paths:
         raise BadRequest(
-            "no step of `chaos:` has both `at` and `for`: say what the service is to come back from, such as "
+            "no step of `chaos:` has both `at` and `for`: add the step that the service must recover from, such as "
             "chaos: [{at: 2s, surge: {factor: 4}, for: 2s}]"
         )
     raise BadRequest(f"several steps could be the trigger; name one by --trigger: {_candidates_text(tree)}")

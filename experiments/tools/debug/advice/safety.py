@@ -22,7 +22,7 @@ def _counts(runs: Sequence[Impact]) -> Counter[str]:
             if harm.kind == "check":
                 counts[f"runs in which check {harm.check} {'is undecided' if harm.is_unknown else 'fails'}"] += 1
             elif harm.kind == "lost" and harm.is_unknown:
-                counts["runs with unknown losses"] += 1
+                counts["runs with unknown data loss"] += 1
                 counts[f"{harm.item}s that may be lost"] += harm.count
             elif harm.kind in ("lost", "doubled"):
                 counts[f"{harm.item}s {harm.kind} in {len(runs)} runs together"] += harm.count

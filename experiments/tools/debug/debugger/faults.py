@@ -22,7 +22,7 @@ OF_ORDERS = {
     "wait": "{time_ms:g} ms pass",
 }
 """The actions of an order that run no handler -> the sentence of their step."""
-HANDOVER = "from here on, an order chooses each step"
+HANDOVER = "from here on, a fixed interleaving chooses each event"
 
 
 class Span(msgspec.Struct):

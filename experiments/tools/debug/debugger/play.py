@@ -54,7 +54,9 @@ class Play:
             self.run.close()
             if self.run.order is None:
                 raise BadRequest(f"the run ends with step {origin}; play from an earlier one")
-            raise BadRequest(f"step {origin} comes after this run's own order; play from step {last} or an earlier one")
+            raise BadRequest(
+                f"step {origin} comes after this run's own interleaving; play from step {last} or an earlier one"
+            )
         self.order: Order = self.run.order
         self.has_final = plan.final is not None and (self.run.simulator.phase < Phase.DRAIN or self.run.has_ended)
 
@@ -174,7 +176,7 @@ class Play:
             value = assigned("value", text).plain()["value"]
             msgspec.convert(value, Value)
         except InvalidFile, msgspec.ValidationError:
-            raise BadRequest(f"{text!r} is no value; write a number, a text, or a list such as [1, 2]") from None
+            raise BadRequest(f"{text!r} is not a value; write a number, a string, or a list such as [1, 2]") from None
         if function == "cas" and not (isinstance(value, list) and len(value) == 2):
             raise BadRequest("cas takes two values; write [expected, new]")
         return OrderStep("request", server, client, function, key=composed(key), value=with_tuples(value))

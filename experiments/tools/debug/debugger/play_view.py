@@ -65,10 +65,10 @@ def _checks(play: Play) -> list[Check]:
 
 def _why_not_judged(play: Play, check: str) -> str:
     if check in sound_checks(play.run.plan, has_final=play.has_final):
-        return "judged when you save, after the final reads"
+        return "checked when you save, after the final reads"
     if check in play.run.plan.own_checks:
-        return "neither judged nor saved; if no delay can fail it, say so with any_order: true"
-    return "neither judged nor saved, since late messages alone may fail it"
+        return "neither checked nor saved; if no delay can fail it, say so with any_order: true"
+    return "neither checked nor saved, since late messages alone may fail it"
 
 
 def _message(play: Play, view: StepView, index: int) -> dict[str, Any]:

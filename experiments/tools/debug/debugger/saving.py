@@ -96,7 +96,7 @@ def _header(document: dict[str, Any], trial: Trial, path: Path) -> Header:
     notes = [PLAYED]
     if "order_after" in document:
         notes.append(
-            "The run begins as usual. At `order_after` its schedule and workload stop, and `order` takes over."
+            "The run begins normally. At `order_after` its schedule and workload stop, and `order` takes over."
         )
     notes += [command_row("replay", path), command_row("ui", path)]
     if not trial.violated:

@@ -38,7 +38,9 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
 def why(stored: StoredRun, from_ns: int | None = None, to_ns: int | None = None) -> Diagnosis:
     """Why operations of a run were slow, by default from the end of its warm-up on. Raises: see `gather`."""
     if stored.summary is not None and stored.summary.too_small and lag_bound("latency_p99_ms", [stored.summary]):
-        too_small = "the machine was too small: the slowest waits are mostly its lag; run it again on an idle one"
+        too_small = (
+            "the machine was overloaded: the slowest waits are mostly scheduling delay; run it again on an idle machine"
+        )
         return Diagnosis(cause="unclear", evidence=(f"Unclear, because {too_small}.",))
     evidence = gather(stored)
 

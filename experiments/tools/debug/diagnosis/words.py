@@ -89,7 +89,7 @@ def on_unanswered(operations: Sequence[Breakdown]) -> list[str]:
     """A sentence on the operations that got no answer, if there are any."""
     count = sum(not operation.answered for operation in operations)
     total = f"{count:,} of the {len(operations):,} operations of that time"
-    return [f"{total} got no definite answer; they count with the time that they waited."] if count else []
+    return [f"{total} got no definite response; they count with the time that they waited."] if count else []
 
 
 def on_others(inquiry: SpikeInquiry) -> list[str]:

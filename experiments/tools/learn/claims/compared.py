@@ -21,7 +21,7 @@ UNJUDGED = ("unknown", "not comparable", "no noise estimate")
 def statements(claim: str, runs: Runs) -> Sequence[JudgedClaim]:
     """The verdicts on comparing the baseline with a change that matters, and with one that does not."""
     slower, unrelated = _compared(runs, SLOWER), _compared(runs, UNRELATED)
-    real = _change(claim, "a change that costs time is told apart from noise", slower, is_real=True)
+    real = _change(claim, "a change that costs time is distinguished from noise", slower, is_real=True)
     setting = _setting(claim, "the comparison names the one setting that differs", slower)
     noise = _change(claim, "a change that costs nothing is not reported as one", unrelated, is_real=False)
     change = "change of the latency p50, with its 95% interval"

@@ -20,7 +20,7 @@ from splitbrain.experiments.tools.learn.claims.runs import Runs
 from splitbrain.experiments.views.report.cluster_picture import cluster_picture
 from splitbrain.experiments.views.report.markup import Child, Markup, h
 
-UNCONFIRMED = "These runs do not confirm the usual answer."
+UNCONFIRMED = "These runs do not confirm the expected answer."
 SHARE = "share"  # the scale of the bars of statements
 
 

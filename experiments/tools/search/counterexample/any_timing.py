@@ -7,8 +7,8 @@ from splitbrain.experiments.define.plan.actors import allows_any_timer
 from splitbrain.experiments.run.trial import try_plan
 
 NEEDS_DECLARATION = (
-    "This order needs safe_with_any_timing: it passes if each node fires its overdue timers first. If the system "
-    "relies on that, as a lease does, remove the declaration."
+    "This interleaving needs safe_with_any_timing: it passes if each node fires its overdue timers first. If the "
+    "system relies on that, as a lease does, remove the declaration."
 )
 
 

@@ -27,7 +27,7 @@ REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report,
     "latency_p99_ms": (1, 1.0, 1.2),
     "elections": (1, 1.0, 1.0),
 }
-NO_ANSWERS_TITLE = "no answers"
+NO_ANSWERS_NAME = "no answers"  # in the JSON
 
 
 class Difference(NamedTuple):
@@ -37,9 +37,9 @@ class Difference(NamedTuple):
     name: str  # a check, an expectation, `lost writes`, a command's title, `no answers`, a count or a metric
     value: float  # with the faults; 1 for a failure or a command
     value_without: float | None  # None if it is unknown
-    text: str  # the same two in words: `no answers: 5 s`
+    text: str  # the same two in words: `total outage: 5 s`
     text_without: str  # `0 s`
-    is_stated: bool = True  # false: only the JSON has it, since `no answers` says the same
+    is_stated: bool = True  # false: only the JSON has it, since the total outage says the same
 
     @property
     def size(self) -> float:
@@ -52,7 +52,7 @@ class Difference(NamedTuple):
         return self.kind not in ("count", "metric") or self.name in (FAILED.noun, "availability")
 
     def line(self, *, is_of_several: bool) -> str:
-        """`no answers: 5 s with this fault, 0 s without it`."""
+        """`total outage: 5 s with this fault, 0 s without it`."""
         faults, them = ("these faults", "them") if is_of_several else ("this fault", "it")
         joint = " and" if self.kind in ("failure", "command") else ","
         return f"{self.text} with {faults}{joint} {self.text_without} without {them}"
@@ -142,7 +142,7 @@ def _done_by_command(run: Run) -> dict[str, list[bool]]:
 def _outages(run: Run, without: Run) -> Iterator[Difference]:
     (length_ms, text), (without_ms, text_without) = _no_answers(run), _no_answers(without)
     if _is_worse(OUTAGE, length_ms, without_ms):
-        yield Difference("outage", NO_ANSWERS_TITLE, length_ms, without_ms, f"{NO_ANSWERS_TITLE}: {text}", text_without)
+        yield Difference("outage", NO_ANSWERS_NAME, length_ms, without_ms, f"total outage: {text}", text_without)
 
 
 def _no_answers(run: Run) -> tuple[float, str]:

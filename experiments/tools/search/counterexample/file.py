@@ -84,7 +84,7 @@ def _notes(shrunk: Shrunk, path: Path, found: str, attempt: TryDocument) -> Iter
     if near is not None and near.document["seed"] == document["seed"]:
         yield f"{replay} --around '#{near.shared}'      (the steps where the two runs diverge)"
     if not has_processes:
-        yield f"{replay} --fabric ray --steer      (the same order, on real sockets)"
+        yield f"{replay} --fabric ray --steer      (the same interleaving, on real sockets)"
     yield ""
     yield from textwrap.wrap(found, WIDTH)
     yield from textwrap.wrap(_shrink_summary(shrunk), WIDTH)

@@ -31,6 +31,6 @@ def program_notes(plan: Plan, topology: Topology, violations: Sequence[Violation
 
 def _delays(plan: Plan) -> str:
     if plan.begins_with_order:
-        return "Its order decides when each message arrives; one that is not delivered is late or lost."
+        return "Its interleaving decides when each message arrives; one that is not delivered is late or lost."
     latency = plan.cluster.latency
     return f"Its latency is {latency}." if isinstance(latency, str) else latency.description

@@ -156,7 +156,7 @@ class StepWords:
             case Request(command):
                 return self._words.value(command)
             case Reply() | Redirect():
-                return f"the answer to {self._call(message)}: {self._answer(message)}"
+                return f"the response to {self._call(message)}: {self._answer(message)}"
             case ConnectionRefused():
                 return f"the connection for {self._call(message)} is refused"
             case ConnectionReset():
@@ -272,7 +272,7 @@ class StepWords:
         for send in step.sent if self._whole else ours or neutral:
             fate, receiver = self._fate(send), self._receiver(send)
             if isinstance(send.message, Reply | Redirect):
-                answers.append(f"answers {receiver}: {self._answer(send.message)}{fate and f' ({fate})'}")
+                answers.append(f"responds to {receiver}: {self._answer(send.message)}{fate and f' ({fate})'}")
             elif fate or (self._whole and not isinstance(send.message, Request)):
                 is_told = any(index in self._shown for other in step.sent if other.message == send.message
                               for index in other.deliveries)  # fmt: skip
@@ -303,7 +303,7 @@ def outcome_text(end: Return, function: str, words: ValueWords) -> str:
     """How an operation of this function ends: "returns 5"."""
     if end.outcome == "info":
         meaning = meaning_of(end.error)
-        return f"has an unknown outcome: {meaning.meaning if meaning else one_line(end.error or 'no answer')}"
+        return f"has an unknown outcome: {meaning.meaning if meaning else one_line(end.error or 'no response')}"
     if function == "cas" and end.error == "compare-failed":
         return f"fails: it finds {words.value(end.value)}"
     if end.outcome == "fail":

@@ -83,7 +83,7 @@ def _step(recording: Recording, call: Call, arguments: str, success: str = "succ
     name = recording.topology.name
     text = f"{name(call.caller)}: {call.request.service}.{call.request.function}({arguments})"
     if call.end is None or call.outcome == "info":
-        why = f"{name(call.caller)} never gets an answer" if call.end is None else call.end.error
+        why = f"{name(call.caller)} never gets a response" if call.end is None else call.end.error
         return Step(call.began_ns, f"{text} is sent, outcome unknown: {why}", is_named)
     outcome = success if call.outcome == "ok" else f"fails ({call.end.error})"
     text = f"{text} {outcome} (sent at {call.began_ns / 1e6:.1f} ms)"

@@ -165,7 +165,7 @@ def _searched_in_spaces(target: Target, limits: Limits, watch: Callable[[Search]
             search, stop = _searched_in(partial(kind, target), limits._replace(unconfirmed=most), watch)
             if stop not in ("finished", "unconfirmed") or not (search.unconfirmed or search.untimed):
                 return search, stop
-        reason = "the simulator could not repeat an order that the search found"
+        reason = "the simulator could not repeat an interleaving that the search found"
         if search.untimed and not target.has_exact_time:
             reason += ", whose steps may be less than 1 us apart (--exact-time rules that out)"
     except NeedsNumbers as error:
@@ -190,7 +190,7 @@ def doubts_of(search: Search) -> list[str]:
     """Why a search proves nothing, even as far as it got."""
     causes = search.space.transitions.hidden.causes(set(names_in_checks(search.space.target.subject.plan)))
     if search.space.transitions.starts_early and search.space.target.bounds.crashes:
-        causes = [*causes, "`start` sends before it saves, and no order crashes between the two; save first"]
+        causes = [*causes, "`start` sends before it saves, and no interleaving crashes between the two; save first"]
     if search.why_fixed_time and not causes:
         return [f"{search.why_fixed_time}, so not all times were tried; `splitbrain hunt` tries others"]
     return causes
@@ -240,7 +240,7 @@ def _unsearched(target: Target, stop: Stop, found: Found | None, *, began_s: flo
         unconfirmed=0,
         cpu_s=round(time.process_time() - began_s, 2),
         not_covered=[],
-        notes=["it ended in the timed run that looks for livelocks, so no order was searched"],
+        notes=["it ended in the timed run that looks for livelocks, so no interleaving was searched"],
         doubts=[],
     )
 
@@ -250,10 +250,10 @@ def _saved(target: Target, failure: Failure, store: Path) -> Found | None:
     plan = target.subject.plan
     document = document_of(target.document, target.subject, plan.seed, failure.steps)
     name = f"{document['name']}-explored"
-    origin = "Found by `splitbrain explore`, which tries shorter orders first."
+    origin = "Found by `splitbrain explore`, which tries shorter interleavings first."
     if given := len(target.prefix.steps):
         name += f"-after-{given}"  # the order that it began with may have the plain name
-        origin += f" It began after {counted(given, 'step')} of a saved order."
+        origin += f" It began after {counted(given, 'step')} of a saved interleaving."
     if target.is_in_order:
         origin += " It kept links in order (--in-order)."
     path = store / FOLDER / f"{name}.yaml"
@@ -284,7 +284,7 @@ def _not_covered(search: Search) -> Iterator[str]:
     transitions, target = search.space.transitions, search.space.target
     yield "other requests, operators' commands, and faults of clocks and disks; the file's `chaos` is not used"
     if target.prefix.steps:
-        yield "orders that begin with other steps, or with the same steps at other times"
+        yield "interleavings that begin with other steps, or with the same steps at other times"
     if target.is_in_order and (transitions.sends_unsaved or target.bounds.crashes):
         yield "messages that wait for a save of `start` before they enter their link"
     if transitions.sends_to_itself:
@@ -294,7 +294,7 @@ def _not_covered(search: Search) -> Iterator[str]:
     if transitions.draws:
         yield f"other random numbers than those of seed {target.subject.plan.seed}; try --set seed=N"
     if target.subject.plan.final is not None:
-        yield "other orders within the final phase: it ran once from each state, with the file's latencies"
+        yield "other interleavings within the final phase: it ran once from each state, with the file's latencies"
 
 
 def _prefix_notes(search: Search) -> Iterator[str]:
@@ -312,8 +312,8 @@ def _notes(search: Search, stop: Stop) -> Iterator[str]:
     if space.transitions.has_unread_states:
         yield "some states of servers can't be compared, such as those with coroutines; that costs time, not coverage"
     if space.transitions.events and space.target.bounds.requests and not space.histories.has_success:
-        yield "no operation succeeded in any order; the system may need more --timers or --depth"
+        yield "no operation succeeded in any interleaving; the system may need more --timers or --depth"
     elif gap := _gap_of(search):
-        yield f"{gap} in any order; if the system is right, it needs more --timers or --depth"
+        yield f"{gap} in any interleaving; if the system is right, it needs more --timers or --depth"
     if search.unjudged:
-        yield f"no check could judge {counted(search.unjudged, 'final phase')}"
+        yield f"no check could evaluate {counted(search.unjudged, 'final phase')}"

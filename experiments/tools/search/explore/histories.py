@@ -83,7 +83,7 @@ class Histories:
         recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
         verdicts = verdicts_of(self._checks, recording)
         self.note_gaps(recording)
-        stop_search(check_errors(verdicts), f"after {counted(len(entries), 'event')} of an order")
+        stop_search(check_errors(verdicts), f"after {counted(len(entries), 'event')} of an interleaving")
         for check, verdict in verdicts.items():
             if LACKS_STATE in verdict.evidence:
                 remedy = "assert it in the server's method `check` and name invariants, or use `splitbrain hunt`"

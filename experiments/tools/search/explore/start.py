@@ -49,7 +49,9 @@ class Start:
             case "deliver":
                 if step not in self._sent:
                     remedy = "keep all state in the actor, and take the time and random numbers from `self.node`"
-                    raise BadRequest(f"--after: a {step.name} was not sent when the order was repeated; {remedy}")
+                    raise BadRequest(
+                        f"--after: a {step.name} was not sent when the interleaving was repeated; {remedy}"
+                    )
                 given = self._sent[step].given
                 self.arrived[step.node, given] = step
                 return self._transitions.inputs[given]._replace(stalls=stalls)

@@ -66,7 +66,7 @@ class Branch:
     def require_no_text(self) -> None:
         """Raise NeedsNumbers if the code has made a text of a time."""
         if self.formatted_at:
-            raise NeedsNumbers(f"{self.formatted_at} makes a text of a time")
+            raise NeedsNumbers(f"{self.formatted_at} makes a string from a time")
 
     def _split(self) -> bool:
         self.split_at = _place()

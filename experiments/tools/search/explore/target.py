@@ -253,7 +253,7 @@ def _within_model(target: Target) -> Target:
                 bounds = replace(bounds, **{option: 0})
                 notes.append(f"--{option} is lowered to 0: {reason}")
         if (limit := tolerance.delay_limit()) is not None and limit.most_ns < longest_ns:
-            notes.append(f"in the orders {clock_rule(limit)}: {limit.reason}")
+            notes.append(f"in the interleavings {clock_rule(limit)}: {limit.reason}")
             if limit.most_ns > 0:
                 longest_ns = limit.most_ns
             else:  # timers that are due without a wait still fire

@@ -74,7 +74,7 @@ def document_of(experiment: str | Path | Mapping[str, Any], variant: str | None)
         raise BadRequest("the experiment has a matrix, and a strategy draws one run; leave the matrix out")
     document: dict[str, Any] = without(point.tree, (*MULTI_RUN_KEYS, "chaos")).plain()
     if document.get("order") is not None:
-        raise BadRequest("an order has all steps of its run, so no fault can be added; leave `order` out")
+        raise BadRequest("`order` lists every event of the run, so no fault can be added; leave `order` out")
     if document.get("expect"):
         document["expect"] = expectations_of_one_run(document["expect"], point.variant)
     return document
@@ -89,7 +89,7 @@ def fault_choices(
             raise BadRequest(f"{argument}={names!r}: pass a list of one name or more, or leave it out")
     for fault in faults or ():
         if fault not in drawn_faults():
-            raise BadRequest(f"{fault!r} is no fault that can be drawn; {did_you_mean(str(fault), drawn_faults())}")
+            raise BadRequest(f"{fault!r} is not a fault that can be drawn; {did_you_mean(str(fault), drawn_faults())}")
     with UserImports():
         file = spec_of(tree_of(document, MAPPING), Path(MAPPING), {}).points[0].file
         topology = topology_of(file)

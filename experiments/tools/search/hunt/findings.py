@@ -109,7 +109,7 @@ def _keep_timed(
                 return _replace_timed(finding, timed, order, origin, runs=runs, on_progress=on_progress)
             except StaysTimed as why_timed:
                 finding = replace(finding, why_timed=str(why_timed))
-                origin += f" Not shrunk as an order: {why_timed}."
+                origin += f" Not shrunk as an interleaving: {why_timed}."
         shrunk = counterexample.keep(
             timed, Path(finding.file), violation=violation, found=origin, budget_runs=runs, on_progress=on_progress
         )
@@ -140,7 +140,7 @@ def _replace_timed(
     source = f"{origin} It was a timed run, which the hunt has kept in {FOLDER}/{path.parent.name}."
     ordered = _shrink_order(ordered, order, source, runs, on_progress)
     if not ordered.shrink_runs:
-        raise StaysTimed("the shorter order does not show the bug")
+        raise StaysTimed("the shorter interleaving does not show the bug")
     write_unshrunk(replace(finding, file=str(path)), timed, origin)
     return ordered
 
@@ -209,10 +209,10 @@ def _shrink_order(
 def _save_shrunk(finding: Finding, shorter: dict[str, Any], shrunk: ShrunkOrder, origin: str) -> Finding:
     path, violation = Path(finding.file), finding.violation
     if (twin := without_mutant(shorter)) is not None and violation in try_document(twin).violated:
-        return replace(finding, note="Not shrunk: the correct code fails the shorter order too.")
+        return replace(finding, note="Not shrunk: the correct code fails the shorter interleaving too.")
     trial = save_order(shorter, path, violation=violation, origin=origin)
     if violation not in trial.violated:
-        return replace(finding, note="Not shrunk: the shorter order passed when it was run again.")
+        return replace(finding, note="Not shrunk: the shorter interleaving passed when it was run again.")
     finding = replace(finding, reason=trial.reasons[violation], shrink_runs=shrunk.runs)
     return replace(finding, faults_after=_faults_in(shrunk.steps), steps_after=len(shrunk.steps))
 

@@ -110,7 +110,11 @@ def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
         return _custom_target(swarm, mutant)
     mutants = MUTANTS.get(system, {})
     if mutant not in mutants:
-        hint = did_you_mean(mutant, mutants) if mutants else "the zoo has none of it; write path/to/file.py:ClassName"
+        hint = (
+            did_you_mean(mutant, mutants)
+            if mutants
+            else ("there are no built-in mutants of it; write path/to/file.py:ClassName")
+        )
         raise BadRequest(f"--mutant {mutant}: {short_name(system)} has no such mutant; {hint}")
     judges = judges_of(system, mutant)
     return _without_idle_variants(HuntTarget(judged_by(with_mutant(swarm, mutant), judges), mutant, judges))
@@ -165,7 +169,7 @@ def _service_of(swarm: Swarm, mutant: str) -> str:
         hint = "say in the file which one has it, as services: {db: {raft: {mutant: ...}}}"
         raise BadRequest(f"--mutant {mutant}: it goes with {' and '.join(matching)}; {hint}")
     remedy = "write path/to/file.py:ClassName" if kind is None else "derive it from the class of one of them"
-    raise BadRequest(f"--mutant {mutant}: it is no wrong variant of {' or '.join(systems)}; {remedy}")
+    raise BadRequest(f"--mutant {mutant}: it is not a faulty version of {' or '.join(systems)}; {remedy}")
 
 
 def idle_in(target: HuntTarget) -> str | None:

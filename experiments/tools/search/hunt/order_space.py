@@ -41,7 +41,7 @@ def why_no_orders(space: SearchSpace, file: ExperimentFile, *, is_requested: boo
     if file.cluster.model_dump()["transport"] == "tcp":
         return "transport: tcp keeps messages in order"
     if any(workload.kind.is_manual for workload in workloads_of(file)):
-        return "an order draws its requests, and the workload manual has none to draw"
+        return "an interleaving draws its requests, and the workload manual has none to draw"
     tolerances = _tolerances(space, file)
     for tolerance in tolerances:
         if (reason := tolerance.why_no_orders()) is not None:
@@ -82,15 +82,15 @@ def timing_hint(file: ExperimentFile) -> str:
     if is_decided or not has_own_timers or any(system.tolerance().why_timing_matters() for system in systems):
         return ""
     return (
-        "if safety does not depend on time, add `safe_with_any_timing: true` to the file, and orders will fire timers "
-        "in any order; not with a lease, which can be built of timers alone"
+        "if safety does not depend on time, add `safe_with_any_timing: true` to the file, and interleavings will fire "
+        "timers in any order; not with a lease, which can be built of timers alone"
     )
 
 
 def limit_note(space: SearchSpace, file: ExperimentFile) -> str:
     """A note if a system limits the clock of the orders, else an empty text."""
     limit = _delay_limit(_tolerances(space, file))
-    return "" if limit is None else f"in the orders {clock_rule(limit)}: {limit.reason}"
+    return "" if limit is None else f"in the interleavings {clock_rule(limit)}: {limit.reason}"
 
 
 def _tolerances(space: SearchSpace, file: ExperimentFile) -> list[Tolerance]:

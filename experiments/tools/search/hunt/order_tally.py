@@ -74,7 +74,7 @@ class OrderTally(msgspec.Struct, kw_only=True):
         for part, is_reached in tried.parts:
             (self.reached if is_reached else self.missed).add(part)
         self.left_out += [check for check in tried.left_out if check not in self.left_out]
-        why_not = tried.why_not and f"no orders are tried where {tried.why_not}"
+        why_not = tried.why_not and f"no interleavings are tried where {tried.why_not}"
         notes = why_not, tried.limit, tried.hint, tried.timing_hint
         self.notes += [note for note in notes if note and note not in self.notes]
 
@@ -90,9 +90,11 @@ class OrderTally(msgspec.Struct, kw_only=True):
             remedy = f"; with `final` they are checked by {', '.join(helps)}" if helps else ""
             if any(split_check_name(check)[0] not in CHECKERS for check in self.left_out):
                 remedy += "; give your own check `any_order: true` if no delay can fail it"
-            notes.append(f"orders delay messages, so they are not checked by {', '.join(self.left_out)}{remedy}")
+            notes.append(f"interleavings delay messages, so they are not checked by {', '.join(self.left_out)}{remedy}")
         if self.unconfirmed:
-            notes.append(f"{self.unconfirmed:,} failing orders passed when run again; is the system deterministic?")
+            notes.append(
+                f"{self.unconfirmed:,} failing interleavings passed when run again; is the system deterministic?"
+            )
         if len(self.states) >= MOST_STATES:
             notes.append(f"states are counted only up to {MOST_STATES:,}")
         if unreached and self.watched < seeds:

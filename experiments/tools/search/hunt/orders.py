@@ -113,7 +113,7 @@ class OrderSearch:
             if not run.judged <= tried.decided:
                 tried.decided |= _tested_by(run)
             tried.steps += len(run.steps)
-            stop_search(run.mistakes, "in an order")
+            stop_search(run.mistakes, "in an interleaving")
             if not run.violated and (run.shared or watch.shared):
                 run = self._repeated(run, watch)
             if not run.violated:

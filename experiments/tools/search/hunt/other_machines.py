@@ -59,5 +59,5 @@ def difference_of(there: Attempt, here: Attempt) -> str | None:
         only_there, only_here = (" ".join(sorted(only)) or "nothing" for only in (theirs - ours, ours - theirs))
         return f"has other programs: it runs {only_there} where this one runs {only_here} (SHA-256)"
     if there.order is None and there.violated.keys() != here.violated.keys():
-        return f"gives seed {here.seed} another verdict than this one; check that `run --twice` passes"
+        return f"gives seed {here.seed} another result than this one; check that `run --twice` passes"
     return None

@@ -34,7 +34,7 @@ from splitbrain.experiments.tools.search.hunt.real_documents import RealDocument
 MARGIN_S = 3  # a shrunk run ends right after its failure, which may come later in real time
 THIS_MACHINE = "local"  # the address of a private Ray
 AT_A_CALL = "a fault at a system call can be tried only in virtual time"
-UNCONFIRMED = "It may need exact timing, or come from the emulation: read the story before you report it."
+UNCONFIRMED = "It may need exact timing, or come from the emulation: read the trace before you report it."
 
 
 def tried_in_real_time(finding: Finding, effort: Effort, store: Path) -> Finding:

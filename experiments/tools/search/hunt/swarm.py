@@ -185,7 +185,7 @@ def _swarm(tree: Tree, folder: Path, sets: Mapping[str, str], mutant: str | None
         cell = written._replace(tree=with_client_dirs(written.tree, folder))  # overrides may add services
         has_chaos = "chaos" in (document := cell.tree.plain())
         if document.get("order") is not None:
-            why = "an order is one run, which `splitbrain replay` repeats; leave it out to hunt"
+            why = "`order` fixes one run, which `splitbrain replay` repeats; leave it out to hunt"
             raise InvalidFile([cell.tree.problem(("order",), why)])
         file = _validated(cell.tree, tree)
         kind = hunt_kind(kind_in(file))

@@ -73,6 +73,6 @@ def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]
     if any(step for context in contexts for step in ADVERSARIES[name](context)):
         return None
     return (
-        f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; "
-        "see reference/appendix/adversaries.md in the manual"
+        f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; see `splitbrain "
+        "list adversaries`"
     )

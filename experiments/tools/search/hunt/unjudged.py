@@ -40,5 +40,5 @@ class Unjudged(msgspec.Struct, kw_only=True):
             remedy = "Make that less frequent, or lower the load or the number of nodes"
             reasons.append(f"{self.cut_off:,} took too many steps; in the first, {self.why_cut_off}. {remedy}.")
         if self.unknown:
-            reasons.append(f"{self.unknown:,} had an unknown verdict; in the first, {self.why_unknown}")
+            reasons.append(f"{self.unknown:,} had an unknown result; in the first, {self.why_unknown}")
         return " ".join(reasons)

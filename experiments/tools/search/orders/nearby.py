@@ -27,7 +27,7 @@ RUNS, SLOW_RUNS = 300, 20  # attempts, and as many runs for shrinking; the latte
 MOST_STEPS = 30_000  # of all attempts, so that a long order gets fewer
 MOST_ADDED = 8  # steps in a row, to make an old one possible or after the last
 MOST_PROMPT = 50  # deliveries in a row, since new messages may cause one another without end
-ORIGIN = "Found near the order of an earlier counterexample, after a change."
+ORIGIN = "Found near the interleaving of an earlier counterexample, after a change."
 
 
 class Nearby(NamedTuple):

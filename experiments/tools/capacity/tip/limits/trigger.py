@@ -204,11 +204,12 @@ class _Setting:
             keys = list(children(value_at(self.designs[0].tree, self.path.rpartition(".")[0])))
             return f"the file has no such value ({did_you_mean(self.key, keys)}); to vary a default, {remedy}"
         if self.in_file is not None or ".." in str(self.written):
-            return f"the file has {self.written}, which is no size to start from; {remedy}"
+            return f"the file has {self.written}, which is not a size to start from; {remedy}"
         if isinstance(self.written, dict):
-            return f"this is no number; name one of its keys: {', '.join(self.written)}"
+            return f"this is not a number; name one of its keys: {', '.join(self.written)}"
         return (
-            f"{self.written} is no number; vary a time, a share, a rate or a count, such as {_examples(self.designs)}"
+            f"{self.written} is not a number; vary a time, a percentage, a rate or a count, such as "
+            f"{_examples(self.designs)}"
         )
 
 

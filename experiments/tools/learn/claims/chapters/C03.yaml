@@ -16,17 +16,17 @@ charts:
       Bully election: bully
       Raft: raft
 text:
-  - A cluster that cannot agree on its leader may end up with two, both answering clients. This is called split brain. It takes
+  - A cluster that cannot agree on its leader may end up with two, both serving clients. This is called split brain. It takes
     only a network partition, which cuts the servers into two groups, and servers that assume the silent ones have crashed. In the
     variant bully, each side elects a leader from the servers it can reach. Each leader acknowledges writes that the other never
-    receives, so clients get contradictory answers.
+    receives, so clients get contradictory responses.
   - In Raft, a leader needs the votes of a majority of all servers, including the unreachable ones. Elections are numbered in
     terms, and each server votes once per term, so a term has at most one leader. A leader that is cut off may still consider
     itself the leader for a while, but it cannot commit anything without a majority. The price is that the smaller side is not
     served until the partition heals. The few of its requests that count as answered were still waiting then.
 look_at: bully
 questions:
-  - ask: During the partition, the region with fewer servers has no leader. For how long do its clients get no answer?
+  - ask: During the partition, the region with fewer servers has no leader. For how long do its clients get no response?
     run: run split-brain --variant raft --full
     look: "longest_outage_ms[region=us-east-1]"
   - ask: If the partition isolates only the leader, for how long are there two leaders, each in a different term?
