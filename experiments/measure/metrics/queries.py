@@ -1,4 +1,4 @@
-"""The metrics of operations as queries for `splitbrain sql`. The reference prints them, and a test compares the two.
+"""The metrics of operations as queries for `splitbrain sql`. `explain` prints them, and a test compares the two.
 
 `queries.sql` has a paragraph for each step and each metric: a comment with its name and meaning, and then its SQL.
 """
@@ -43,7 +43,7 @@ def whole_query(metric: str) -> str:
     """A metric's query with the steps that it needs; empty if it has none."""
     if metric not in METRICS or metric not in queries():
         return ""
-    parts = [queries()[metric].sql]
+    parts = [f"-- {queries()[metric].rows}\n{queries()[metric].sql}"]
     for step in reversed([query for query in queries().values() if query.name not in METRICS]):
         if any(re.search(rf"(FROM|JOIN) {step.name}\b", part) for part in parts):
             parts.insert(0, step.as_step)

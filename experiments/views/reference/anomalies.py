@@ -29,9 +29,7 @@ _MEANINGS = {
         "A read returns an older value although the write of a newer one had been acknowledged before it began."
     ),
     "lost-write": "An acknowledged write is gone, and no later write that had seen it took its place.",
-    "lost-update": (
-        "Two clients read the same value and each writes an update of it, so the second erases the first."
-    ),
+    "lost-update": ("Two clients read the same value and each writes an update of it, so the second erases the first."),
     "non-monotonic-read": (
         "A process reads an older version than it had read before, as when it is sent to another replica."
     ),

@@ -73,7 +73,7 @@ def _keys(model: type[FileModel]) -> str:
     rows = []
     for key, allowed, default, purpose in model_rows(model):
         shown = {"required": "required", "none": ""}.get(default, f"`{default}`")
-        example = f", as in `{EXAMPLES[key]}`" if key in EXAMPLES else ""
+        example = f". Example: `{EXAMPLES[key]}`" if key in EXAMPLES else ""
         rows.append((f"`{key}`", purpose + example, _short_type(CHOICES.get(key, allowed)), shown))
     return table(("key", "meaning", "type", "default"), rows)
 

@@ -131,7 +131,7 @@ def test_control_characters_and_markup_are_shown_as_text(tmp_path: Path) -> None
     ("text", "options", "note"),
     [
         (ZERO, [], "objects start empty; if they start with 0, give --initial 0"),
-        (ZERO.replace(": 0,", ': "",'), [], "if they start with an empty text, give --initial ''"),
+        (ZERO.replace(": 0,", ': "",'), [], "if they start with an empty string, give --initial ''"),
         (ZERO.replace(": 0,", ': 0, "nod": 1,'), ["--initial", "0"], "fields that are not known were left out: nod"),
         (
             WRITE + WRITE.replace("write", "cas").replace('1, "call": 0', '[1, 2], "type": "fail", "call": 5'),
@@ -177,7 +177,7 @@ def test_the_time_that_reading_takes_counts(tmp_path: Path, monkeypatch: pytest.
     found = answer(tmp_path, WRITE, "--model", "register", "--timeout", "10ms")
     assert (found["valid"], found["explanation"]) == (
         "unknown",
-        "time was up before its end was read; --timeout gives more",
+        "time was up before its end was read; raise --timeout",
     )
 
 

@@ -229,4 +229,4 @@ def test_a_mystery_of_an_order_has_its_story_and_does_not_deny_its_crash(saved, 
 
 
 def test_why_refuses_an_order(saved, tmp_path):
-    assert "has an order" in refused(splitbrain("why", saved, store=tmp_path / "runs"))
+    assert "holds an interleaving" in refused(splitbrain("why", saved, store=tmp_path / "runs"))

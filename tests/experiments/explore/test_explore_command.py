@@ -56,7 +56,7 @@ def failing(explore, tmp_path):
 def test_it_says_what_holds_and_what_it_has_not_covered(explore):
     said = explore(Paxos, "--requests", 1, "--crashes", 1)
     lines = said.out.splitlines()
-    assert (said.code, lines[0]) == (0, "finished: invariants passed in every order within the bounds")
+    assert (said.code, lines[0]) == (0, "finished: invariants passed in every interleaving within the bounds")
     assert (
         "bounds: servers 2, requests 1, crashes 1, duplicates 0, timers 0, stalls 1; any message may be late or lost"
         in lines
@@ -84,10 +84,10 @@ def test_bounds_count_from_the_saved_steps_which_a_finding_begins_with(explore, 
 
 def test_a_proof_after_saved_steps_says_so_and_uses_new_values(explore):
     said = explore(explored.HearsOnce, "--requests", 1, "--after", "all", more=order(*WRITE_7, "crash: n2"))
-    assert "passed in every order within the bounds after the first 4 steps" in said.out
+    assert "passed in every interleaving within the bounds after the first 4 steps" in said.out
     assert "request 1: write k1 8" in said.out
     assert "1 `start` step, for the servers that were down" in said.out
-    assert "not covered: orders that begin with other steps" in said.out
+    assert "not covered: interleavings that begin with other steps" in said.out
 
 
 def test_a_message_that_the_saved_steps_delivered_can_arrive_again(failing):
@@ -230,7 +230,9 @@ def test_an_interrupt_ends_with_what_was_checked(explore, monkeypatch):
     )  # it would raise there
     said = explore(explored.Interrupted)
     assert said.code == 130
-    assert said.out.startswith("not finished: it was interrupted\ninvariants passed in every order of up to 2 steps\n")
+    assert said.out.startswith(
+        "not finished: it was interrupted\ninvariants passed in every interleaving of up to 2 steps\n"
+    )
     assert "states, depth 2" in said.err
 
 

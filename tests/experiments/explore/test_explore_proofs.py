@@ -76,7 +76,7 @@ def test_states_that_differ_in_one_place_are_not_merged(tmp_path, kind):
         (traps.DrawsGlobally, "global `random`"),
         (traps.ReadsWallClock, "wall clock"),
         (traps.RoundsTime, "does more with a time"),
-        (traps.WritesTime, "makes a text of a time"),
+        (traps.WritesTime, "makes a string from a time"),
         (traps.CountsUpToTime, "outcomes in one step"),
         (traps.StoresAtStart, "a save of `start`"),
         (traps.RacesOwnTimer, "a timer without a delay"),

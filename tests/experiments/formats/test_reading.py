@@ -208,7 +208,7 @@ DONE = "{:process 1, :type :ok, :f :read, :value 1, :time 20}\n"
         (INVOKE + DONE.replace(", :time 20", ""), 2, "some have none"),
         (INVOKE + "{:process 1 :type", 2, "ends inside a form"),
         (INVOKE + "}", 2, "nothing opened"),
-        (INVOKE + "{:process 1]", 2, "was due"),
+        (INVOKE + "{:process 1]", 2, "was expected"),
         (INVOKE + "{:process}", 2, "no value"),
         (INVOKE + '"open', 2, "not closed"),
         (INVOKE + "[" * 100, 2, "nested deeper"),

@@ -108,7 +108,7 @@ def test_a_checker_that_judged_no_run_is_named(tmp_path):
     alone = FILE.replace("[linearizable]", "[invariants]")
     said = hunt(tmp_path, "--runs", 2, text=alone)
     assert said.code == 3
-    assert "2 had an unknown verdict; in the first, invariants:" in said.document["why_unjudged"]
+    assert "2 had an unknown result; in the first, invariants:" in said.document["why_unjudged"]
 
 
 @pytest.mark.parametrize(

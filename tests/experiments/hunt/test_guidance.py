@@ -222,7 +222,7 @@ def test_a_hunt_goes_on_while_it_finds_new_kinds(servers, hunt, monkeypatch, opt
     assert hunt("--json", *options).document["runs"] == runs
 
 
-@pytest.mark.parametrize(("last_new", "growth"), [(2, "hardly growing any more"), (3, "still growing")])
+@pytest.mark.parametrize(("last_new", "growth"), [(2, "coverage has almost stopped growing"), (3, "still growing")])
 def test_the_summary_says_what_was_reached(servers, hunt, last_new, growth):
     servers(lambda seed, steps: msgspec.structs.replace(endless(min(seed, last_new - 1), steps), seed=seed))
     said = hunt("--runs", 22)

@@ -159,7 +159,8 @@ def test_it_names_lines_messages_and_timers_that_no_run_reached(write):
     ]
     shown = splitbrain("hunt", "mine.yaml", "--runs", 1, "--orders", 3, "--jobs", 1).out
     assert all(
-        line in shown for line in (*unreached, "3 orders: 0 found", "an invariant of Pinger", "safe_with_any_timing")
+        line in shown
+        for line in (*unreached, "3 interleavings: 0 found", "an invariant of Pinger", "safe_with_any_timing")
     )
 
 
@@ -173,7 +174,7 @@ def test_a_run_without_orders_counts_as_reaching_its_lines(write):
     variants = {"quiet": {}, "loud": {"system.with.loud": True, "cluster.transport": "tcp"}}
     report = report_of(write(variants=variants), runs=12, orders=1)
     assert marks_of(report.unreached, PROTOCOL) == ["lost", "never"]
-    assert "no orders are tried where transport: tcp keeps messages in order" in report.notes
+    assert "no interleavings are tried where transport: tcp keeps messages in order" in report.notes
 
 
 def test_it_says_which_runs_were_not_watched(write):
@@ -204,7 +205,7 @@ def test_the_order_of_any_workload_is_a_file(write, value):
 def test_it_says_which_checks_orders_lack(write):
     code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
     notes = report_of(write(code, check=["staleness"], safe_with_any_timing=False)).notes
-    assert "orders delay messages, so they are not checked by staleness" in notes
+    assert "interleavings delay messages, so they are not checked by staleness" in notes
 
 
 def test_orders_do_not_lack_a_check_of_losses(write):

@@ -23,7 +23,7 @@ def test_the_same_result_is_trusted(attempt):
         (FAILED, LOST, "but this one can't: no db"),
         (replace(PASSED, programs="dash=1 db=3"), PASSED, "it runs db=3 where this one runs db=2"),
         (replace(FAILED, programs="dash=1"), PASSED, "it runs nothing where this one runs db=2"),
-        (FAILED, PASSED, "another verdict"),
+        (FAILED, PASSED, "another result"),
     ],
 )
 def test_a_difference_is_named(there, here, words):

@@ -73,7 +73,7 @@ def test_a_wrong_variant_takes_the_place_of_its_own_service(file, tmp_path):
     for mutant, place in ((own, ("services", "web", "mutant")), ("local-read", ("services", "db", "raft", "mutant"))):
         document = draw_document(read_target(path, mutant=mutant).swarm, 1)
         assert (mutant_path(document), at(document, place)) == (place, mutant)
-    with pytest.raises(BadRequest, match="it is no wrong variant of web or db"):
+    with pytest.raises(BadRequest, match="it is not a faulty version of web or db"):
         read_target(path, mutant="half-is-majorities")
 
 

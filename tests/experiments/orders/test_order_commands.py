@@ -38,7 +38,7 @@ def test_a_run_repeats_and_names_its_skipped_steps(call):
     assert "1 of the order's 7 steps was not possible and was skipped: step 3" in run["notes"]
     assert call("replay", "--json", target="@last").document["same"]
     assert [call(command, target="@last").code for command in ("report", "trace")] == [0, 0]
-    assert "has an order, not a schedule of faults" in refused(call("why", target="@last"))
+    assert "holds an interleaving (`order`), not a schedule of faults" in refused(call("why", target="@last"))
 
 
 def test_a_run_says_that_its_duration_was_too_short(call):

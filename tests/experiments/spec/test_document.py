@@ -166,7 +166,7 @@ def test_aliases_stacked_on_one_another_count_by_their_whole_depth() -> None:
     deep = "".join(f"d{n}: &d{n} {'[' * 20}{f'*d{n - 1}' if n else 1}{']' * 20}\n" for n in range(200))
     (problem,) = refused(deep)
     assert problem.line == 2
-    assert "deep, aliases unfolded" in problem.message
+    assert "deep, with aliases expanded" in problem.message
 
 
 def test_an_anchor_that_is_given_again_means_the_latest() -> None:

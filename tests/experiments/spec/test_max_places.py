@@ -63,7 +63,7 @@ def test_a_limit_is_a_positive_whole_number(limit):
 def test_only_a_long_table_has_an_estimate():
     assert table_estimate(plans_of(None)) == ""
     assert table_estimate(plans_of(None, repeat=15)) == (
-        "the 120 runs emulate 4 min in all; --set scenarios.max_places=4 tries each failure at 4 places, "
+        "the 120 runs emulate 4 min in all; --set scenarios.max_places=4 tries each failure at 4 targets, "
         "in about 60 runs"
     )
 

@@ -90,7 +90,7 @@ def test_all_real_systems_are_listed():
         ("POST /{key}", "{request: POST /, body: {n: {value}}}", 10, 'in quotes, as "{value}"'),
         ("POST /{key}", '{request: POST /, headers: {A: "x\\ny"}}', 10, "one line of ASCII"),
         ("POST /{key}", "{request: POST /, ok: [200, 103]}", 10, "write ok: [2xx, 302]"),
-        ("POST /{key}", "{request: POST /, ok: []}", 10, "no list of statuses"),
+        ("POST /{key}", "{request: POST /, ok: []}", 10, "not a list of statuses"),
         ("POST /{key}", "{request: POST /, result: [a]}", 10, "not a path into the JSON"),
         ("ready: GET /health", "ok: [200]", 9, "belongs to one function"),
         ("order: POST /{key}", "", 7, "no request for any function"),

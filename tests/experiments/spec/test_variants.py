@@ -240,8 +240,8 @@ class TestExtends:
     @pytest.mark.parametrize(
         ("written", "says"),
         [
-            ("x.yaml", "without an end: x.yaml -> x.yaml"),
-            ("circle.yaml", "without an end: x.yaml -> circle.yaml -> x.yaml"),
+            ("x.yaml", "in a cycle: x.yaml -> x.yaml"),
+            ("circle.yaml", "in a cycle: x.yaml -> circle.yaml -> x.yaml"),
             ("loop.yaml", "there is no file"),
             ("none.yaml", "there is no file"),
             (".", "there is no file"),
@@ -259,7 +259,7 @@ class TestExtends:
 
     def test_a_chain_has_an_end(self, tmp_path: Path) -> None:
         self.write(tmp_path, **{f"f{n}": f"extends: f{n + 1}.yaml\n" for n in range(20)}, f20=BASE)
-        assert "without an end" in messages(tmp_path, "extends: f0.yaml\n")[0]
+        assert "in a cycle" in messages(tmp_path, "extends: f0.yaml\n")[0]
 
 
 def test_parse_is_what_the_matrix_reads_too() -> None:

@@ -197,7 +197,7 @@ def test_a_hunt_fails_if_one_of_its_checks_is_never_decided(project):
     (project / "design.py").write_text(DESIGN + check)
     sets = {"chaos": "[]", "check": "[invariants, '../design.py:mine']"}
     text = failure(fixture_in(project).hunt, "../count.yaml", **FAULTS | {"sets": sets, "runs": 1})
-    assert text.endswith("1 had an unknown verdict; in the first, mine: no refunds")
+    assert text.endswith("1 had an unknown result; in the first, mine: no refunds")
 
 
 def test_a_finding_of_the_command_replays_from_its_own_folder_after_set(project, monkeypatch):

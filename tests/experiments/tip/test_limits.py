@@ -89,7 +89,7 @@ def test_only_what_must_be_whole_is_a_count(tmp_path):
         ("chaos.1.for=1s", FILE, "write a range from the mildest size to the worst"),
         ("chaos.1.for=1s..5%", FILE, "write both ends in the same unit"),
         ("chaos.1.fro", FILE, "did you mean for?"),
-        ("chaos.1.crash.nodes", FILE, "n1 is no number"),
+        ("chaos.1.crash.nodes", FILE, "n1 is not a number"),
         ("chaos.0.loss", FILE, "name one of its keys: nodes, share"),
         ("chaos.7.for", FILE, "the file has no chaos.7; it has chaos.0.for"),
         ("cluster.nodes", FILE, "name a number in a fault or a workload"),

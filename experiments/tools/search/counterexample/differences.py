@@ -28,6 +28,13 @@ REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report,
     "elections": (1, 1.0, 1.0),
 }
 NO_ANSWERS_NAME = "no answers"  # in the JSON
+_COUNT_NAMES = {
+    "no_answers_ms": "time without answers",
+    "slow": "slow answers",
+    "slow_wait_ms": "wait of slow answers",
+    "answers": "answers",
+}
+"""A column's key -> the name of its difference in the JSON, where that is not the column's noun."""
 
 
 class Difference(NamedTuple):
@@ -71,7 +78,8 @@ def count_differences(counts: Counts, without: Counts) -> Iterator[Difference]:
         is_worse = value < value_without if column is ANSWERS else value > value_without
         if is_worse and not column.is_loss and differ(column, counts, without):
             text = f"{column.noun}: {value_text(column, value)}"
-            yield Difference("count", column.noun, value, value_without, text, value_text(column, value_without))
+            name = _COUNT_NAMES.get(column.key, column.noun)
+            yield Difference("count", name, value, value_without, text, value_text(column, value_without))
 
 
 def failures(summary: Summary) -> list[str]:
