@@ -167,7 +167,7 @@ def _of_lagging(item: Item) -> Metric:
 OF_WRITERS = (
     _of_lost(
         WRITE,
-        "acknowledged writes that the final reads find on no server, or not on the last leader",
+        "acknowledged writes that no server has in the final reads, or that the last leader lacks",
         measure=_writes_lost,
         more="An expectation on this metric adds final reads to the run. A write counts as lost even if a deposed "
         "primary has a copy. A register hides a lost write once it is overwritten, whereas a set shows all of "
