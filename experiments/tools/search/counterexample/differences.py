@@ -27,7 +27,14 @@ REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report,
     "latency_p99_ms": (1, 1.0, 1.2),
     "elections": (1, 1.0, 1.0),
 }
-NO_ANSWERS_TITLE = "no answers"
+NO_ANSWERS_NAME = "no answers"  # in the JSON
+_COUNT_NAMES = {
+    "no_answers_ms": "time without answers",
+    "slow": "slow answers",
+    "slow_wait_ms": "wait of slow answers",
+    "answers": "answers",
+}
+"""A column's key -> the name of its difference in the JSON, where that is not the column's noun."""
 
 
 class Difference(NamedTuple):
@@ -37,9 +44,9 @@ class Difference(NamedTuple):
     name: str  # a check, an expectation, `lost writes`, a command's title, `no answers`, a count or a metric
     value: float  # with the faults; 1 for a failure or a command
     value_without: float | None  # None if it is unknown
-    text: str  # the same two in words: `no answers: 5 s`
+    text: str  # the same two in words: `total outage: 5 s`
     text_without: str  # `0 s`
-    is_stated: bool = True  # false: only the JSON has it, since `no answers` says the same
+    is_stated: bool = True  # false: only the JSON has it, since the total outage says the same
 
     @property
     def size(self) -> float:
@@ -52,7 +59,7 @@ class Difference(NamedTuple):
         return self.kind not in ("count", "metric") or self.name in (FAILED.noun, "availability")
 
     def line(self, *, is_of_several: bool) -> str:
-        """`no answers: 5 s with this fault, 0 s without it`."""
+        """`total outage: 5 s with this fault, 0 s without it`."""
         faults, them = ("these faults", "them") if is_of_several else ("this fault", "it")
         joint = " and" if self.kind in ("failure", "command") else ","
         return f"{self.text} with {faults}{joint} {self.text_without} without {them}"
@@ -71,7 +78,8 @@ def count_differences(counts: Counts, without: Counts) -> Iterator[Difference]:
         is_worse = value < value_without if column is ANSWERS else value > value_without
         if is_worse and not column.is_loss and differ(column, counts, without):
             text = f"{column.noun}: {value_text(column, value)}"
-            yield Difference("count", column.noun, value, value_without, text, value_text(column, value_without))
+            name = _COUNT_NAMES.get(column.key, column.noun)
+            yield Difference("count", name, value, value_without, text, value_text(column, value_without))
 
 
 def failures(summary: Summary) -> list[str]:
@@ -142,7 +150,7 @@ def _done_by_command(run: Run) -> dict[str, list[bool]]:
 def _outages(run: Run, without: Run) -> Iterator[Difference]:
     (length_ms, text), (without_ms, text_without) = _no_answers(run), _no_answers(without)
     if _is_worse(OUTAGE, length_ms, without_ms):
-        yield Difference("outage", NO_ANSWERS_TITLE, length_ms, without_ms, f"{NO_ANSWERS_TITLE}: {text}", text_without)
+        yield Difference("outage", NO_ANSWERS_NAME, length_ms, without_ms, f"total outage: {text}", text_without)
 
 
 def _no_answers(run: Run) -> tuple[float, str]:
