@@ -22,7 +22,8 @@ class UseGeneration(Message, frozen=True):
 class RotatingWorkload(Workload, frozen=True, kw_only=True):
     """A workload whose keys can be replaced during a run. Its field is keyword-only, so others keep their positions."""
 
-    rotate_after: int | Literal["auto", "never"] = "auto"  # the mean writes to a key until a new one replaces it
+    rotate_after: int | Literal["auto", "never"] = "auto"
+    """The average number of writes to a key before a new key replaces it."""
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()

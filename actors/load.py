@@ -11,7 +11,7 @@ SATURATED_NS = 500 * MS  # a server that is so busy for a shorter time only has 
 
 
 class Load(Message, frozen=True):
-    """Changes the workload from now on. The defaults change nothing."""
+    """A message that changes the clients' load from now on. The defaults change nothing."""
 
     rate_factor: float = 1.0  # arrivals of an open loop come this many times as often
     hot_key: str | None = None  # the key that gets the share `hot_share` of all operations

@@ -56,7 +56,7 @@ class Node(Protocol):
 
     @property
     def memory_left(self) -> float:
-        """The share of its machine's memory that this node may use: 1, unless a fault has reduced it."""
+        """The fraction of its machine's memory that this node may use: 1, unless a fault has reduced it."""
 
     @property
     def peers(self) -> Sequence[NodeId]:
@@ -96,7 +96,7 @@ class Node(Protocol):
 
         Args:
             value: passed to the handler, unless it is None. There is one timer for each value, which may be anything
-                that a message can hold. Orders and stories add it to the name, as in `retry(7)`.
+                that a message can hold. Interleavings and traces add it to the name, as in `retry(7)`.
         """
 
     def cancel_timer(self, name: str, value: Any = None) -> None:
@@ -146,7 +146,9 @@ Growing: TypeAlias = str | tuple[str | int, ...]
 
 
 class Actor:
-    """A node's state machine. A subclass fills `handlers` and `timers`, and reads `node.load()` in `start`.
+    """The base class of protocols: the state machine of one node.
+
+    A subclass fills `handlers` and `timers`, and reads `node.load()` in `start`.
 
     A message or a timer that isn't in its table is a bug, and raises KeyError.
     List the attributes that hold in-memory state in `volatile`; `state` and `restore` are both derived from it.
@@ -166,7 +168,7 @@ class Actor:
     supported_faults: ClassVar[tuple[str, ...] | None] = None
     """The only faults that can be injected into it, by their names in files; None: all. Others are refused."""
     safe_with_any_timing: ClassVar[bool] = False
-    """Whether its safety does not depend on time, so that an order may fire any pending timer. False for a lease."""
+    """Whether its safety does not depend on time, so that a search may fire any pending timer. False for a lease."""
     is_repeatable: ClassVar[bool] = True  # whether the seed alone determines what it does on the simulator
     retried_calls: ClassVar[tuple[str, ...]] = RETRIED_CALLS
     """Functions of other services that it retries until they answer. Meanwhile a last read can't prove a lost write."""
@@ -253,7 +255,8 @@ class Actor:
 
     @classmethod
     def longest_wait_ns(cls, settings: Any) -> int:
-        """How long it may wait before it answers again, as for a lease. By default, its settings' longest duration."""
+        """How long it may wait before it responds again, as for a lease. By default, its settings' longest duration.
+        """
         return max(waits_ns(settings), default=0)
 
     @classmethod

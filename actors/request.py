@@ -26,7 +26,7 @@ class TimedRequest(Request, frozen=True):
 
 
 class Reply(Message, frozen=True):
-    """The answer to a command: its value, or an error. `process` and `serial` are those of the command.
+    """The response to a command: its value, or an error. `process` and `serial` are those of the command.
 
     workload   function  command.value     Reply.value
     register   read      None              the last value written; None at first
@@ -66,7 +66,8 @@ class Reply(Message, frozen=True):
 
     The workloads with contexts (`siblings`, `turns`, `words`) need a subclass of `Dynamo`, which sends no Reply.
 
-    A system may answer all failed compares with the value None. They then only show that the value was another one.
+    A system may respond to every failed compare-and-set with the value None. Checkers then conclude only that the value
+    differed from the expected one.
 
     Any function may fail with "refused: REASON" or "busy: REASON" if it had no effect, and with "failed: REASON" if
     it may have had one. The other errors that a client knows are listed under "Errors of operations".

@@ -41,10 +41,9 @@ class Service(Actor):
     """A server whose functions are its methods `on_NAME(self, key)` or `on_NAME(self, key, value)`.
 
     The return value is the reply. `raise Refused("sold out")` refuses the request, and guarantees that it had no
-    effect.
-    If a function does not catch the failure of a call that it made, its caller gets an indefinite error. All copies of
-    a
-    request get consistent replies, but a retry runs the function again, unless the function is in `at_most_once`.
+    effect. If a function does not catch the failure of a call that it made, its caller gets an indefinite error. All
+    copies of a request get consistent replies, but a retry runs the function again, unless the function is in
+    `at_most_once`.
     """
 
     settings_type = ServiceSettings

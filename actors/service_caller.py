@@ -29,12 +29,12 @@ ATOMS = frozenset((int, str, type(None), float, bool))
 class ServiceSettings(CallModel, frozen=True):
     """The settings that every service has."""
 
-    timeout_ns: DurationNs = SECOND  # how long its calls wait for an answer, unless a call says otherwise
-    retry: Retry = Retry()  # how often, and when, it repeats a call that gets no answer
+    timeout_ns: DurationNs = SECOND  # how long its calls wait for a response, unless a call has its own timeout
+    retry: Retry = Retry()  # how often, and when, it repeats a call that gets no response
     retry_pause_ns: DurationNs = 50 * MS  # the pause before a call is sent again when no server knew the leader
-    connections: int | None = None  # calls that a server may have open at each service; others wait for one to end
+    connections: int | None = None  # the maximum open calls from one server to each service; further calls wait
     workers: int | None = None  # requests processed at once; unlimited if left out
-    queue: int | None = None  # requests that may wait for a worker; one more is refused
+    queue: int | None = None  # how many requests may wait for a worker; further ones are refused
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [

@@ -32,7 +32,7 @@ class PreloadFunctions(NamedTuple):
 
 
 class Phase(Settings, frozen=True):
-    """A period of a workload with a constant rate. At 0/s it sends nothing."""
+    """A phase in which a workload has a constant rate. At 0/s, the clients send nothing."""
 
     for_ns: DurationNs
     rate: Rate
@@ -47,17 +47,18 @@ class Phase(Settings, frozen=True):
 
 
 class Retry(Settings, frozen=True):
-    """When a client sends an operation again before it gives up.
+    """How often and when a client resends an operation before it gives up.
 
     The command keeps its process and serial, so a server can detect the copy. A `Service` runs its function again,
     unless that is in `at_most_once`.
     """
 
     attempts: Annotated[int, Most(_MAX_ATTEMPTS)] = 1  # the attempts in total; 1: no retry
-    after_ns: DurationNs = 500 * MS  # how long to wait for an answer before the next attempt
+    after_ns: DurationNs = 500 * MS  # how long to wait for a response before the next attempt
     backoff: Annotated[float, Most(_MAX_BACKOFF)] = 2.0  # each wait is this many times the one before
-    jitter: Share = 0.0  # each wait is longer by a random part of itself, up to this share
-    budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
+    jitter: Share = 0.0  # each wait is lengthened by a random percentage, up to this one
+    budget: Share | None = None
+    """A client starts with 10 retries, and earns this fraction of one per success; none: no limit."""
 
     def problems(self) -> list[tuple[str, str]]:
         problems = []
@@ -82,13 +83,17 @@ class Workload(ClientModel, frozen=True):
     _follows_key_zipf: ClassVar[bool] = False
     _preload_functions: ClassVar[PreloadFunctions | None] = None  # None: it can't preload keys
 
-    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in all regions; if unset, a rate gets all it needs
-    rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 10
+    """Client processes in all regions together; if unset, as many as `rate` needs."""
+    rate: Rate | None = None
+    """Operations per second, in total; if unset, each client waits for its last response (a closed loop)."""
     timeout_ns: DurationNs = 2 * SECOND
     retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known
-    read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; if unset, near where followers may answer
+    read_at: Literal["leader", "near"] = "leader"
+    """Where reads are sent; if unset, near for systems whose followers may serve reads."""
     retry: Retry = Retry()
-    phases: tuple[Phase, ...] = ()  # rates over time, 0/s too, in place of rate; the last one stays
+    phases: tuple[Phase, ...] = ()
+    """Rates over time, instead of `rate`; 0/s is allowed, and the last rate lasts until the end."""
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """Choose the next operation. `unique` is an integer unique in this run; `seen` is the last result by key."""

@@ -73,12 +73,12 @@ class Fault(Settings, frozen=True):
     effects: ClassVar[tuple[Effect, ...] | None] = None
     """What it does to its targets, for hunts: any of "delay", "loss" and "duplicate" of messages, and "restart".
 
-    The orders of a hunt may then do the same. With None, "delay" follows from `delays_work` and "duplicate" from
-    `repeats_messages`, and a hunt draws only the fault's times, not its targets and strength.
+    The interleavings that a hunt tries may then do the same. With None, "delay" follows from `delays_work` and
+    "duplicate" from `repeats_messages`, and a hunt draws only the fault's times, not its targets and strength.
     """
     wording: ClassVar[Wording] = Wording()
     """Its title, its sentences and its marks in pictures. A subclass of a built-in fault does not inherit them."""
-    takes_down: ClassVar[bool] = False  # whether its nodes send no answers while it lasts
+    takes_down: ClassVar[bool] = False  # whether its nodes send no responses while it lasts
     stops: ClassVar[bool] = False  # whether it stops and restarts nodes; Ray then keeps spare processes ready
     is_momentary: ClassVar[bool] = False  # whether it is over as soon as it is injected
     ends_with_its_moves: ClassVar[bool] = False  # whether it is over once `Injected.moves` is exhausted

@@ -17,10 +17,10 @@ class MessageFault(Fault, kw_only=True, frozen=True):
     action: ClassVar[str]  # its name in files
     may_target_clients: ClassVar = True
 
-    sender: Target  # the message's sender; of several nodes the first
-    to: Target  # its receiver; of several nodes the first
-    message: str  # the name of its class, or the type in the body of a program's message
-    nth: int = 1  # which of those that are in flight or held, in the order of sending
+    sender: Target  # the message's sender; if the target selects several nodes, the first one
+    to: Target  # the message's receiver; if the target selects several nodes, the first one
+    message: str  # the message's class name, or the `type` in the body of a program's message
+    nth: int = 1  # which of the matching messages, counted from 1 in the order in which they were sent
 
     def problems(self) -> list[tuple[str, str]]:
         return [("nth", "messages are counted from 1")] if self.nth < 1 else []

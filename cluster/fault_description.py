@@ -18,9 +18,11 @@ ON_DISKS: tuple[ActionKind, ...] = ("block_writes", "slow_syncs")
 
 
 class Wording(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """How views describe and draw a fault. What it leaves out follows from what the fault did, or from its name.
+    """How reports and terminal output describe and draw a fault.
 
-    A text may have the placeholders `{nodes}`, `{places}` (their regions or zones), `{detail}`, and `{rest}` (the
+    Omitted fields are derived from what the fault did, or from its name.
+
+    A string may contain the placeholders `{nodes}`, `{places}` (their regions or zones), `{detail}`, and `{rest}` (the
     detail without the nodes that it begins with). `{s}`, `{es}` and `{is}` make a verb agree with the nodes.
     """
 

@@ -75,7 +75,7 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
 
 
 def main() -> None:
-    """The command `splitbrain`. Unlike the other functions it takes over the process, and ends it."""
+    """Run the `splitbrain` command. Unlike the other functions it takes over the process, and ends it."""
     gc.set_threshold(0)  # imports leave nothing to collect; the command then sets its own threshold
     from splitbrain.experiments.cli import main as command
 

@@ -33,7 +33,7 @@ IN_MEMORY = "operations"  # in errors, in place of a file's name
 class Checked(Judged, frozen=True, kw_only=True):
     """What `check` returns. It is true only if `ok`, so `assert splitbrain.check(...)` fails on invalid and unknown.
 
-    With a model or checker it has that one verdict, and no metrics or expectations.
+    With a model or checker, it has only that check's result, and no metrics or expectations.
     """
 
     def __bool__(self) -> bool:
@@ -41,12 +41,12 @@ class Checked(Judged, frozen=True, kw_only=True):
 
     @property
     def valid(self) -> bool | Literal["unknown"]:
-        """False if a verdict is invalid; else "unknown" if one is unknown, or there is none; else True."""
+        """False if a check failed, "unknown" if one is unknown or there are no checks, and otherwise True."""
         return worst_of(self.verdicts.values()).valid if self.verdicts else "unknown"
 
     @property
     def reason(self) -> str:
-        """Why, for each verdict that is invalid or unknown: one line each, after the checker's name."""
+        """One line for each check that failed or is unknown, with the checker's name and the reason."""
         doubtful = {name: verdict for name, verdict in self.verdicts.items() if verdict.valid is not True}
         return "\n".join(f"{name}: {verdict.reason}" for name, verdict in doubtful.items())
 
@@ -66,9 +66,9 @@ def check(
     store: str | Path = "runs",
     trust: bool = False,
 ) -> Checked:
-    """Check a stored run again, or a history, as `splitbrain check` does. A violation raises nothing.
+    """Check a stored run again, or a history, as `splitbrain check` does. A violation raises no exception.
 
-    The keyword arguments are the command's options, and errors and notes name them so: `--initial`.
+    The keyword arguments are the command's options. Errors and notes use the options' names, such as `--initial`.
 
     Args:
         target: a `Run`, or a name that `load_run` takes; the path of a history file; or operations in memory. These
@@ -79,8 +79,8 @@ def check(
         initial: each object's initial value.
         consistency: the isolation level that transactions must keep, such as "serializable".
         within: the time bound of a checker that has one, such as "2s".
-        timeout: how long a built-in search may take before its verdict is unknown; "60s" by default.
-        format: of the file; by default it is detected.
+        timeout: how long a built-in search may take before its result is unknown; "60s" by default.
+        format: the file's format; by default it is detected.
         failed: "observed" if a failed compare-and-set shows that the state differed, "dropped" if it shows nothing.
         independent: whether values are [key, value]; by default it is detected.
         lenient: skip lines that can't be read, and count them in `notes`.

@@ -48,7 +48,7 @@ class Gate:
 
 
 class Comparison:
-    """What `compare` returns. Printed, it is the command's screen; a notebook displays the comparison's page."""
+    """What `compare` returns. `print` shows the command's output, and a notebook displays the HTML report."""
 
     def __init__(
         self,
@@ -82,7 +82,7 @@ class Comparison:
 
     @property
     def verdict(self) -> str:
-        """Which side is better, in what and for whom, in plain words."""
+        """Which design is better, in which metrics and for which clients, as a string."""
         return result(self._compared)
 
     @property
@@ -101,29 +101,29 @@ class Comparison:
         return out.getvalue().removesuffix("\n")
 
     def users(self) -> list[dict[str, Any]]:
-        """The runs' metrics for each group of users and phase, as one mapping for each side that has a value.
+        """The metrics by client group and phase, as one mapping for each design that has a value.
 
-        The keys are `point` (the variant, if the sides share several), `phase`, `metric`, `users`, `side`, `median`,
+        The keys are `point` (the variant, if the designs share several), `phase`, `metric`, `users`, `side`, `median`,
         `low`, `high` and `mark`, which is "better", "worse", "probably better", "probably worse" or "". `window` is the
         phase in words, and `measure` repeats `metric`.
         """
         return [record for part in self._compared.parts for record in user_records(part)]
 
     def windows(self) -> list[dict[str, Any]]:
-        """The table of users that the verdict rests on, as one mapping for each cell that has a value.
+        """The measurements by client group and period on which the verdict is based, as one mapping for each value.
 
         The keys are those of `users`. `window` and `measure` say exactly when and what was measured; `phase` and
-        `metric` only name the most similar metric. A latency is infinite if the request got no answer.
+        `metric` only name the most similar metric. A latency is infinite if the request got no response.
         """
         return [cell for part in self._compared.parts for cell in _window_cells(part)]
 
     def to_frame(self) -> pandas.DataFrame:
-        """The table of designs, with a row for each side.
+        """A table with one row for each design.
 
-        The columns are `design` (its title), `point` (the variant, if the sides share several), each setting that
+        The columns are `design` (its title), `point` (the variant, if the designs share several), each setting that
         differs by its path, the numbers of the JSON's table, and `outcome` (against the baseline). Settings sort by
-        size, and a text such as "3.10" stays a text. A number is in its metric's unit, and may be a lower bound.
-        `fails NAME` is the share of runs that fail a check or an expectation: 0.0 if all pass, and 1.0 if all fail.
+        size, and a string such as "3.10" stays a string. A number is in its metric's unit, and may be a lower bound.
+        `fails NAME` is the fraction of runs that fail a check or an expectation: 0.0 if all pass, and 1.0 if all fail.
 
         Raises: ImportError without pandas.
         """
@@ -142,20 +142,23 @@ def compare(
     store: str | Path = "runs",
     fail_on: str | None = None,
 ) -> Comparison:
-    """Compare runs with the first ones, as `splitbrain compare` does.
+    """Compare candidates with a baseline, by default the first argument, as `splitbrain compare` does.
 
     Args:
-        runs: the sides. Each is a result of `run`, a `Run`, a list of runs, or a name in the store such as a tag or
-            `@last-group`. One side alone is split by its variants and matrix points; an experiment without any is
-            compared with its previous group, `NAME~1`. A selection of `load_runs` alone is split into its designs.
-        baseline: the side to compare all with: a variant, a setting such as "fsync=1ms", or a name in the store.
+        runs: the designs to compare. Each is a result of `run`, a `Run`, a list of runs, or a name in the store such as
+            a tag or `@last-group`. A single argument is split by its variants and matrix points; an experiment without
+            any is compared with its previous group, `NAME~1`. A selection of `load_runs` alone is split into its
+            designs.
+        baseline: the design to compare the others with: a variant, a setting such as "fsync=1ms", or a name in the
+            store.
         group_by: split the runs by this setting, such as "system.raft.pre_vote".
-        metrics: judge only these, such as ["latency_p99_ms"].
+        metrics: compare only these metrics, such as ["latency_p99_ms"].
         store: the folder in which names are looked up.
-        fail_on: "worse", "change" or "undecided", as for `--fail-on`. It raises nothing: see `gate` of the result.
+        fail_on: "worse", "change" or "undecided", as for `--fail-on`. A failed gate raises no exception; test the
+            result's `gate`.
 
     Raises:
-        BadRequest: there are fewer than two sides, or an argument is wrong.
+        BadRequest: there are fewer than two designs, or an argument is wrong.
         StoreError: a name is not in the store, or a run is damaged or can't be read.
     """
     metrics = [metrics] if isinstance(metrics, str) else list(metrics)

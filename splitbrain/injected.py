@@ -61,7 +61,7 @@ class SentRequest:
         return self._end is not None
 
     def wait(self, *, within: str | None = None) -> Value:
-        """Run until it is done, and return its answer.
+        """Run the simulation until the request is done, and return the response's value.
 
         Raises: `Refused`, `Busy` or `Failed` of `splitbrain.nodes`, as a service's call does; `Failed("timed-out")`
             after the workload's `timeout`. TimeoutError if `within` passes or the run ends before that.

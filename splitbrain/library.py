@@ -34,18 +34,18 @@ def run(
     scenario: str | None = None,
     jobs: int | None = None,
 ) -> Runs:
-    """Run an experiment, check its runs and store them. A violation raises nothing: see `ok` of the result.
+    """Run an experiment, check its runs and store them. A violation raises no exception; test the result's `ok`.
 
     Args:
         experiment: a file, a `Run` or its `plan.json`, the name of a stored run or group or of a built-in experiment
             such as `leader-election`, or a mapping with the keys of a file.
         fabric: "sim" or "ray". This, `seed`, `repeat` and `duration` ("30s") replace the experiment's values.
-        variant: the only one to run.
+        variant: run only this variant.
         sets: dotted path -> value as the file would write it, such as {"cluster.nodes": "5"}.
         store: the folder that holds the runs.
-        address: of a running Ray cluster; without it the Ray fabric starts one.
+        address: the address of a running Ray cluster; without it, the Ray fabric starts a local Ray.
         current_code: for a stored run: execute your Python files as they are now, not the copies that it kept.
-        scenario: the only one to run, as NAME or NAME@PLACE.
+        scenario: run only this scenario, given as NAME or NAME@TARGET.
         jobs: runs at a time; by default one per core, and up to two on Ray.
 
     Raises:
@@ -135,23 +135,23 @@ def hunt(
     reruns: int = 3,
     orders: int | None = None,
 ) -> HuntResult:
-    """Search fault schedules and orders of steps for runs that violate a property, and shrink what is found.
+    """Search fault schedules and interleavings for runs that violate a property, and shrink the counterexamples.
 
     Args:
         experiment: a file, or the name of a built-in experiment.
-        runs: the most seeds to try.
+        runs: the maximum number of seeds to try.
         until_found: stop at the first violation.
-        seed: the first one.
+        seed: the first seed.
         mutant: a faulty variant of the system: a name in `splitbrain list mutants`, or `file.py:ClassName`.
         sets: as for `run`.
         jobs: worker processes; by default one per core.
         budget_s: stop searching after this many seconds.
         store: the folder under which the findings are written, to `found/`.
-        address: of a Ray cluster whose workers try the seeds.
+        address: the address of a Ray cluster whose workers try the seeds.
         shrink_runs: the most runs to spend on shrinking a finding; by default 2,000, and for a program 120.
         variant: search this variant only; by default each seed draws one.
         reruns: how often to run a failing schedule of real servers again.
-        orders: how many orders to try with each run; by default 12 or more for your own classes, else 1.
+        orders: how many interleavings to try with each run; by default 12 or more for your own classes, else 1.
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
@@ -186,12 +186,12 @@ def _check_range(name: str, value: object, least: int, most: float = math.inf) -
 
 
 def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = False) -> Run:
-    """A recorded run. Reading it executes none of the Python files that it names or holds.
+    """Load a stored run. Reading it executes none of the Python files that it names or holds.
 
     Args:
         name: a folder, an id, a unique prefix, `@last` or `@last~1`.
         store: the folder that holds the runs.
-        trust: execute them after all: `check` then uses your own model, and events are of your own classes.
+        trust: execute those files, so that `check` uses your own model, and events are instances of your own classes.
 
     Raises: StoreError if there is no such run, or it can't be read.
     """
@@ -233,9 +233,10 @@ def load_runs(
     since: str | None = None,
     where: str | None = None,
 ) -> Runs:
-    """Recorded runs, as `run` returned them. Reading them executes none of the Python files that they name or hold.
+    """Load stored runs, as `run` returned them. Reading them executes none of the Python files that they name or hold.
 
-    A group that lacks runs is not `ok`. It has no `expect` or `claims`, nor has a single run out of a group.
+    A group from which runs are missing is not `ok`. Its `expect` and `claims` are empty, as are those of a single run
+    that is loaded out of a group.
 
     Several names, or filters, give a selection: its `group` is empty, and `compare` and `to_frame` split it into its
     designs. With filters, it has no `expect` or `claims`. Without a name or a filter, it has all runs of the store.
@@ -243,10 +244,10 @@ def load_runs(
     Args:
         name: as for `splitbrain show`: an experiment (its last group; with filters, all), `NAME~1`, the id of a group
             or a sweep, `@last-group`, a tag (all its runs), or a name that `load_run` takes. Or a list of such names.
-        names: more of them.
+        names: further names.
         store: the folder that holds the runs.
-        experiment: only its runs. This, `variant`, `fabric`, `group`, `state`, `tag` and `ok` are the filters of
-            `splitbrain list`.
+        experiment: load only the runs of this experiment. This, `variant`, `fabric`, `group`, `state`, `tag` and `ok`
+            are the filters of `splitbrain list`.
         since: only runs since then, such as "7d" or "2026-11-25".
         where: only runs that fit this condition, as for `--where`: "cluster.fsync>=5ms AND availability < 99%".
 

@@ -56,9 +56,9 @@ class Run(NamedTuple):
 
     @property
     def metrics(self) -> dict[str, float]:
-        """Name -> value, as `splitbrain list metrics` explains them.
+        """The value of each metric, by its name in `splitbrain list metrics`.
 
-        A run of an earlier release has today's values. A run that was stopped before it had any is measured without
+        The values follow this release's definitions. A run that was stopped before it stored any is measured without
         your own code, which raises StoreError if its recording can't be read.
         """
         from splitbrain.experiments.results.overview.stopped_runs import with_metrics
@@ -68,27 +68,30 @@ class Run(NamedTuple):
 
     @property
     def verdicts(self) -> dict[str, Verdict]:
-        """Checker -> its verdict."""
+        """The result of each check, by the checker's name."""
         return self.stored.stored_summary.verdicts if self.stored.stored_summary else {}
 
     @property
     def harms(self) -> list[Harm]:
-        """What the faults added, the worst first: against the calm scenario of its group, or else the time before."""
+        """The impact of the faults, worst first.
+
+        The baseline is the group's run without faults, or else the time before the faults.
+        """
         return _harms(self.stored, "harms")
 
     @property
     def usual_harms(self) -> list[Harm]:
-        """What is wrong without faults too, and so is not among `harms`."""
+        """Problems that also occur without faults, and so are not in `harms`."""
         return _harms(self.stored, "usual_harms")
 
     @property
     def start_harms(self) -> list[Harm]:
-        """What failed after `warm_up` but before the cluster's first answer. It is in neither of the other lists."""
+        """What failed after `warm_up` but before the cluster's first response. It is in neither of the other lists."""
         return _harms(self.stored, "start_harms")
 
     @property
     def untested(self) -> tuple[str, ...]:
-        """What the run gave its checks no chance to find, such as "no compare failed"."""
+        """The cases that the run did not exercise, such as "no compare failed"."""
         return () if self.stored.stored_summary is None else self.stored.stored_summary.untested
 
     def recording(self) -> Recording:
@@ -107,7 +110,7 @@ class Run(NamedTuple):
     def check(self) -> Checked:
         """Check the run again, as `splitbrain check` does: the result is true only if `ok`.
 
-        Unless the run is trusted, a verdict that needs code of your own is the stored one, and is listed in `stored`.
+        Unless the run is trusted, a check that needs your own code keeps its stored result, and is listed in `stored`.
 
         Raises: StoreError if the recording can't be read.
         """
@@ -169,7 +172,7 @@ class Runs(NamedTuple):
     group: str  # the name by which commands find these runs; empty for a selection of `load_runs`
     ok: bool  # all checks and expectations hold, in every run and for all together
     expect: Sequence[GroupExpected]  # the expectations on several runs together
-    claims: Sequence[JudgedClaim] = ()  # statements of a text, each with the measured value
+    claims: Sequence[JudgedClaim] = ()  # the file's claims, each with its measured value
 
     def __repr__(self) -> str:
         good = sum(run.ok for run in self.runs)
@@ -198,7 +201,7 @@ class Runs(NamedTuple):
         """The table of designs, as `Comparison.to_frame` gives it for `compare` of these runs. One design is enough.
 
         Args:
-            metrics: the columns, in place of the usual ones.
+            metrics: the columns, instead of the default ones.
             baseline: the design that the outcomes refer to, such as "fsync=1ms"; by default the first or oldest.
 
         Raises: ImportError without pandas, and the errors of `compare`.
@@ -208,10 +211,10 @@ class Runs(NamedTuple):
         return frame_of(self, metrics=metrics, baseline=baseline)
 
     def scenarios(self) -> list[dict[str, Any]]:
-        """One row per cell of the table of designs under scenarios; none unless several scenarios or places ran.
+        """One row for each design and scenario. The list is empty unless several scenarios or targets ran.
 
-        The keys are those of a cell in JSON: `scenario`, `design`, `harms`, `usual_harms`, `outages`, `downtime_ms`,
-        `place`, `marks`, `run` and `places`.
+        The keys are those of a result in the JSON output: `scenario`, `design`, `harms`, `usual_harms`, `outages`,
+        `downtime_ms`, `place`, `marks`, `run` and `places`.
         """
         from splitbrain.experiments.results.harms.runs import Run as PlanAndSummary
         from splitbrain.experiments.results.survival.builder import survival_of
@@ -221,7 +224,7 @@ class Runs(NamedTuple):
         return table.records() if table else []
 
     def verdicts(self) -> list[dict[str, Verdict]]:
-        """The checkers' verdicts on each run."""
+        """The results of the checks, for each run."""
         return [run.verdicts for run in self.runs]
 
     def plot(self, metric: str = "latency_p50_ms", vertical: str | None = None) -> Plot:
@@ -229,7 +232,7 @@ class Runs(NamedTuple):
 
         With a second metric, it is the trade-off chart of `report`: `metric` from left to right, `vertical` upwards.
         Each design has a mark at its median, with bars for its range over the seeds. The limits of `expect` are lines,
-        and a metric with a limit has the values that the limit judges.
+        and a metric with a limit shows the values that the limit is applied to.
 
         An unknown metric gives an empty plot, and a warning that lists the metrics.
         """

@@ -49,10 +49,11 @@ def simulate(
 ) -> Simulation:
     """Start one run of an experiment on the simulator, and stop at time 0, with all nodes started.
 
-    The arguments are those of `run`. They must leave one run: `variant` chooses among variants, `seed` among repeats,
-    `scenario` among scenarios, and `sets` among the points of a matrix. Nothing is stored before `Simulation.finish`.
+    The arguments are those of `run`. They must select exactly one run: `variant` chooses among variants, `seed` among
+    repeats, `scenario` among scenarios, and `sets` among the points of a matrix. Nothing is stored before
+    `Simulation.finish`.
 
-    Raises: as `run`; BadRequest if that is several runs.
+    Raises: as `run`; BadRequest if the arguments select several runs.
     """
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
     changes = Changes(fabric=SIMULATOR, seed=seed, sets=assigned, duration=duration, variant=variant, scenario=scenario)
@@ -76,7 +77,7 @@ def simulate(
 
 
 class Simulation:
-    """A run in progress; `simulate` makes one. However it is stepped through, it is the same run as `run` makes.
+    """A run that you advance step by step, as returned by `simulate`. It is the same run that `run` would make.
 
     Each built-in fault is a method too: `sim.crash("leader")` is `sim.inject("crash", "leader")`.
     As a context manager it closes itself. Use it in one thread at a time.
@@ -119,7 +120,7 @@ class Simulation:
         return None if run.controller.leader is None else run.loop.setup.topology.name(run.controller.leader)
 
     def step(self) -> StepResult | None:
-        """Carry out the next thing that is due. Returns what happened; None at the end of the run."""
+        """Execute the next scheduled event. Returns what happened; None at the end of the run."""
         with self._advancing() as run:
             return run.step()
 
@@ -127,8 +128,9 @@ class Simulation:
         """Run up to a time, or until a condition holds.
 
         Args:
-            until: a time since the start, such as "3s": all that is due before it happens, and the run stops at its
-                end if that comes first. Or a function without arguments, which is called now and after each step.
+            until: a time since the start, such as "3s": everything that is scheduled before it happens, and the run
+                stops at its end if that comes first. Or a function without arguments, which is called now and after
+                each step.
             within: for a function: how much virtual time may pass; by default the rest of the run.
 
         Raises: BadRequest for a time that has passed; TimeoutError if the condition does not come to hold, with the
@@ -206,7 +208,7 @@ class Simulation:
         return state
 
     def request(self, to: str, function: str, key: str = "", value: Any = None) -> SentRequest:
-        """Send one request now, from a client of the workload `manual`. `.wait()` of the result gives its answer.
+        """Send one request now, from a client of the workload `manual`. `.wait()` of the result returns the response.
 
         It becomes a `request` step of the run's plan, and an operation of its history.
 
@@ -244,8 +246,8 @@ class Simulation:
         Raises:
             InvalidFile: a mistake in the keys, as in a file. The run is unchanged.
             BadRequest: there is no such fault, the workload has ended, or the steady state has not been seen yet.
-            NotInjected: the target is nobody now, or the step's limit on servers that are down is exceeded; not with
-                `allow_empty`. The run records the step as skipped, as it does for a file's.
+            NotInjected: the target matches no node now, or the step's limit on servers that are down is exceeded; not
+                with `allow_empty`. The run records the step as skipped, as it does for a file's.
         """
         run = self._intact()
         run.check_open()
@@ -279,7 +281,9 @@ class Simulation:
                         run.heal(injection)
 
     def finish(self) -> Run:
-        """Run to the end, then judge and store the run, and close the simulation. A violation raises nothing: see `ok`.
+        """Run to the end, check and store the run, and close the simulation.
+
+        A violation raises no exception; test the result's `ok`.
 
         Raises: as `run`, also the error of an earlier step again.
         """

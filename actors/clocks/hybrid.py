@@ -36,7 +36,7 @@ class FarAhead(Failed):
 
 
 class HybridClock(msgspec.Struct):
-    """The clock of one node. It never goes back while the node runs.
+    """A node's hybrid logical clock. It never goes back while the node runs.
 
     A crash resets it. A service that keeps stamps on disk passes the largest as `latest` at the next start.
     """

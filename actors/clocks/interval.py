@@ -31,7 +31,7 @@ class Interval(NamedTuple):
 
 
 class IntervalClock:
-    """The wall clock of a node that is never off by more than `most_off_ns`. If it is, the guarantees fail."""
+    """A wall clock that is assumed to be off by at most `most_off_ns`. With a larger error, its guarantees fail."""
 
     def __init__(self, node: Node, most_off_ns: int) -> None:
         self.node = node

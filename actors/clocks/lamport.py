@@ -26,7 +26,7 @@ class Count(NamedTuple):
 
 
 class LamportClock(msgspec.Struct):
-    """The clock of one node. A crash resets it: pass the largest stored stamp's `number` at the next start."""
+    """A node's Lamport clock. A crash resets it: pass the largest stored stamp's `number` at the next start."""
 
     node: Node
     number: int = 0

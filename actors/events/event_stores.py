@@ -18,7 +18,7 @@ class EventsShown(Event, frozen=True):
 
 
 class ModelReplaced(Event, frozen=True):
-    """A read model that was rebuilt from all old events answers from now on, in place of another one."""
+    """A read model that was rebuilt from all old events has replaced another one."""
 
     model: str
     position: int

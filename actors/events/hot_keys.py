@@ -4,6 +4,6 @@ from splitbrain.actors.message import Event
 
 
 class FoundHot(Event, frozen=True):
-    """A server has found a key that has more than its share of the requests."""
+    """A server has found a hot key."""
 
     key: str

@@ -9,7 +9,7 @@ A server that knows the last round begins the next one, so two sides of a partit
 that was down does not know the last round, because a leader may have announced itself meanwhile. It begins a new series
 of rounds, unique to this server and incarnation.
 
-The algorithm has no handover: after a planned stop of the leader, the others wait for their time-out.
+The algorithm has no handover: after a planned stop of the leader, the others wait for their timeout.
 """
 
 from typing import ClassVar
@@ -59,7 +59,8 @@ class BullySettings(Settings, frozen=True):
     """Time-outs of the election."""
 
     heartbeat_ns: DurationNs = 50 * MS
-    timeout_ns: DurationNs = 300 * MS  # silence after which a node counts as dead; also how long to wait for answers
+    timeout_ns: DurationNs = 300 * MS
+    """How long a node may be silent before it counts as dead; also the wait for responses."""
     mutant: MutantName | None = None
 
     _alternatives: ClassVar[Alternatives] = (

@@ -50,8 +50,8 @@ TRUE_CLOCK_REASON = (
 IMAGE_CLOCK_REASON = "the machine's libfaketime can't be loaded into the programs of an image; set `clock: virtual`"
 
 DIFFERENCES = {
-    "crash": "It falls silent, but keeps its unsynced writes. `power_loss` loses them, and `kill` resets connections.",
-    "power_loss": "Each file in its folder, /tmp and /var/tmp returns to its last sync. For names see `dirsync`.",
+    "crash": "It keeps its unsynced writes. Use `power_loss` to lose them, and `kill` to reset its connections.",
+    "power_loss": "Each file in its folder, /tmp and /var/tmp reverts to its last sync. `dirsync` covers file names.",
     "kill": "Its kernel closes or resets its connections at once, and refuses new ones until it is back.",
     "pause": "Its processes get SIGSTOP. Its kernel still accepts connections, and acknowledges and buffers data.",
     "half_open": "TCP handshakes fail too.",

@@ -1,8 +1,8 @@
 """Real PostgreSQL: one server, or a primary with streaming standbys.
 
-The first server is the primary, and the next one, its successor, takes over if it falls silent. The old primary then
-clones the new one. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off:
-it answers reads, and asynchronous writes, until it hears of its successor.
+The first server is the primary. If it stops responding, the next server, its successor, takes over, and the old primary
+then clones the new one. `cluster/processes/postgres_supervisor.py` implements this. Nothing fences a primary that is
+cut off: it serves reads and asynchronous writes until it learns of its successor.
 """
 
 import shlex
@@ -24,11 +24,13 @@ MIN_FAILOVER_AFTER_NS = 300 * MS  # three heartbeats of the supervisor
 class PostgresSettings(RealSettings, frozen=True, kw_only=True):
     """How PostgreSQL replicates and fails over, and how its clients use it."""
 
-    replication: Literal["asynchronous", "synchronous"] = "asynchronous"  # synchronous: commits wait for the successor
+    replication: Literal["asynchronous", "synchronous"] = "asynchronous"
+    """With synchronous, commits wait for the successor."""
     failover: bool = True  # whether the primary's successor takes over
     failover_after_ns: DurationNs = 2 * SECOND  # how long the primary must have been silent
-    level: Literal["read-committed", "repeatable-read", "serializable"] = "serializable"  # unless the workload has one
-    reads: Literal["primary", "any"] = "primary"  # any: standbys answer too, and reads go to the nearest server
+    level: Literal["read-committed", "repeatable-read", "serializable"] = "serializable"
+    """The isolation level, unless the workload sets one."""
+    reads: Literal["primary", "any"] = "primary"  # with any, reads go to the nearest server, which may be a standby
     config: tuple[str, ...] = ()  # more lines for postgresql.conf, such as deadlock_timeout = 50ms
 
     _not_waits = ("failover_after_ns",)  # see `Postgres.longest_wait_ns`

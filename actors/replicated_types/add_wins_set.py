@@ -14,7 +14,8 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class AddWinsSet(Dotted, frozen=True):
-    """Elements, each with the dots of its adds that are not removed."""
+    """A set in which an add wins over a concurrent remove. Each element has the dots of its adds that are not removed.
+    """
 
     operations: ClassVar = ("add", "remove")
 

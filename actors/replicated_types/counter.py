@@ -14,7 +14,7 @@ from splitbrain.actors.message import Message, Value
 
 
 class Counter(Message, frozen=True):
-    """(replica, sum of increments, sum of decrements) for each replica, sorted."""
+    """A replicated counter. It holds (replica, sum of increments, sum of decrements) for each replica, sorted."""
 
     operations: ClassVar = ("add",)
 

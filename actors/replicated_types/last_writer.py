@@ -10,7 +10,7 @@ from splitbrain.actors.message import Message, Value
 
 
 class LastWriter(Message, frozen=True):
-    """A value and the stamp of its write."""
+    """A last-writer-wins register: a value and the timestamp of its write."""
 
     operations: ClassVar = ("write",)
 

@@ -20,7 +20,10 @@ from splitbrain.actors.versions.vector import NOTHING_SEEN, Dot
 
 
 class Map(Dotted, frozen=True):
-    """Triples of a name, a type, and an item of that type. A name has a separate value for each type."""
+    """A map from names to replicated values.
+
+    It holds triples of a name, a type, and an item of that type, so a name has a separate value for each type.
+    """
 
     operations: ClassVar = ("change", "remove")
 

@@ -16,7 +16,7 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class MultiValue(Dotted, frozen=True):
-    """Pairs of a stamp and a value."""
+    """A register that keeps all concurrent writes. It holds pairs of a timestamp and a value."""
 
     operations: ClassVar = ("write",)
 

@@ -14,7 +14,10 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class RemoveWinsSet(Dotted, frozen=True):
-    """Pairs of an element and a flag: True for an add, False for a remove."""
+    """A set in which a remove wins over a concurrent add.
+
+    It holds pairs of an element and a flag: True for an add, False for a remove.
+    """
 
     operations: ClassVar = ("add", "remove")
 

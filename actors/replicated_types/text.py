@@ -27,7 +27,7 @@ class Letter(Message, frozen=True):
 
 
 class Text(Message, frozen=True):
-    """All letters ever typed, removed ones included, sorted by their dots."""
+    """A replicated string. It holds all letters ever typed, including removed ones, sorted by their dots."""
 
     operations: ClassVar = ("insert", "remove")
 

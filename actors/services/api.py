@@ -18,7 +18,8 @@ class ApiSettings(LimitSettings, frozen=True):
     """The settings of API servers."""
 
     limit: Literal["none", "local", "shares", "central", "both"] = "none"  # where requests are counted
-    without_limiter: Literal["open", "closed", "shares"] = "open"  # the policy when the central limiter is silent
+    without_limiter: Literal["open", "closed", "shares"] = "open"
+    """The policy when the central limiter does not respond."""
     limiter_timeout_ns: DurationNs = 50 * MS  # how long to wait for the central limiter
     request_ns: DurationNs = 10 * MS  # CPU time of a request that is let through
     cores: int = 2  # requests that each server works on at once

@@ -18,7 +18,7 @@ class CacheSettings(ProtectedSettings, frozen=True):
     """The settings of a cache."""
 
     lifetime_ns: DurationNs = 5 * SECOND  # how long a value is kept
-    jitter: Share = 0.0  # each lifetime is shortened by a random share of itself, up to this one
+    jitter: Share = 0.0  # each lifetime is shortened by a random percentage, up to this one
     lease_ns: DurationNs = 10 * SECOND  # a lock or lease expires after this time; the paper's value
 
     _not_waits = ("lifetime_ns",)

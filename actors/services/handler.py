@@ -20,7 +20,7 @@ class HandlerSettings(ServiceSettings, frozen=True):
 
     queue_name: str = "queue"  # the service that they take messages from
     to: str = "inbox"  # the service that processes a message, and recognises a duplicate by its number
-    at_once: int = 10  # messages that each takes at a time
+    at_once: int = 10  # how many messages each server receives at a time
     work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:

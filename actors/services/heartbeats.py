@@ -11,7 +11,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs
 class HeartbeatSettings(RowsSettings, frozen=True):
     """The settings of services that get heartbeats."""
 
-    session_ns: DurationNs = 1 * SECOND  # a server that is silent for so long stops being the leader
+    session_ns: DurationNs = 1 * SECOND  # a server that is silent for this long stops being the leader
     beat_every_ns: DurationNs = 100 * MS  # a heartbeat is answered after this long if nothing has changed
 
     _alternatives: ClassVar[Alternatives] = (

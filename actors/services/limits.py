@@ -110,8 +110,8 @@ class LimitSettings(ProtectedSettings, frozen=True):
     """The settings of a service that limits its customers."""
 
     algorithm: Literal["token-bucket", "gcra", "sliding-window", "fixed-window"] = "token-bucket"
-    rate: Rate = 100.0  # requests of one customer: one of several workloads, or one key of a single workload
-    burst: int = 10  # requests at once, for a token bucket and GCRA
+    rate: Rate = 100.0  # the limit per customer; a customer is a workload, or a key if there is only one workload
+    burst: int = 10  # the requests allowed in a burst, with token-bucket and gcra
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()

@@ -35,10 +35,11 @@ class QueueSettings(RowsSettings, frozen=True):
 
     visibility_ns: DurationNs = 30 * SECOND  # how long a message that was received is hidden from others
     most_receives: int = 10  # receives after which a message is a dead letter
-    wait_ns: DurationNs = 1 * SECOND  # how long a receive waits for a message before an empty answer
+    wait_ns: DurationNs = 1 * SECOND  # how long a receive waits for a message before it returns nothing
     ordered: bool = False  # whether messages with the same key come in order, one at a time
     same_for_ns: DurationNs = 300 * SECOND  # how long a message's id is remembered for deduplication
-    by_wall_clock: Literal["none", "leases", "ids"] = "none"  # which of these expire by the wall clock, which may jump
+    by_wall_clock: Literal["none", "leases", "ids"] = "none"
+    """Which deadlines are measured by the wall clock, which may jump."""
     effects: str = "inbox"  # the service that `read` calls
 
     _not_waits = ("same_for_ns",)

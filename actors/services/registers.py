@@ -2,7 +2,7 @@
 
 Any server takes requests. It stamps a write and sends it to all servers, each of which keeps the latest write of a key.
 For a read it queries all servers, takes the latest write among a majority's replies, and makes sure that a majority has
-that write before it answers. So no read returns an older write than an earlier read did, and only the stamps can be
+that write before it responds. So no read returns an older write than an earlier read did, and only the stamps can be
 wrong.
 
 Source: Attiya, Bar-Noy, Dolev, "Sharing memory robustly in message-passing systems", 1995, for the write-back in reads.
@@ -38,11 +38,12 @@ _MAX_DRIFT_PPM = 999_999
 class RegistersSettings(ServiceSettings, frozen=True):
     """The settings of the registers."""
 
-    stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for stamps; interval includes commit wait
+    stamps: Literal["wall", "hybrid", "interval"] = "hybrid"  # the clock for timestamps; interval includes commit wait
     follow: str | None = None  # the time servers that set the clocks; without it each node uses its local clock
-    drift_ppm: Annotated[int, Most(_MAX_DRIFT_PPM)] = 200  # with follow: how much too fast or slow a clock may run
-    most_off_ns: DurationNs = 10 * MS  # with interval: how wrong a clock may be, if it follows no time server
-    most_ahead_ns: DurationNs = 500 * MS  # with hybrid: a stamp that is further ahead is rejected
+    drift_ppm: Annotated[int, Most(_MAX_DRIFT_PPM)] = 200
+    """With `follow`, the maximum drift of a clock, in parts per million."""
+    most_off_ns: DurationNs = 10 * MS  # with interval, the maximum error of a clock that follows no time server
+    most_ahead_ns: DurationNs = 500 * MS  # with hybrid, a timestamp that is further ahead than this is rejected
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -70,7 +70,7 @@ class Rows(Records):
 class RowsSettings(ReplicatedSettings, frozen=True):
     """The settings of every service that keeps rows."""
 
-    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that is idle for so long is forgotten
+    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that is idle for this long is forgotten
     mutant: MutantName | None = None
 
     _not_waits = ("client_expiry_ns",)

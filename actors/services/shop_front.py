@@ -14,7 +14,7 @@ OFFERS = 5  # offers on each page, since version 2
 class ShopFrontSettings(WebSettings, frozen=True):
     """The settings of a shop's web servers."""
 
-    mail_timeout_ns: DurationNs = 2 * SECOND  # how long to wait for a mail server that does not answer
+    mail_timeout_ns: DurationNs = 2 * SECOND  # how long to wait for a mail server that does not respond
 
 
 class ShopFront(Web):

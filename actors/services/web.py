@@ -1,7 +1,6 @@
 """Web servers that read through a cache, with a choice of mitigations for the stampede when a value expires.
 
-Without one, all readers that miss a value query the database at once. The setting `cure` selects the mitigation; each
-is one function of this module.
+Without one, all readers that miss a value query the database at once. The setting `cure` selects the mitigation.
 """
 
 from collections.abc import Callable, Coroutine

@@ -22,7 +22,7 @@ Session: TypeAlias = tuple[int, Answer, int]
 
 
 class KeyValue(StateMachine):
-    """The state: values by key, sessions by process. Absent keys read as None."""
+    """A key-value state machine, with a session for each client process. Absent keys read as None."""
 
     values: dict[str, Value] = {}
     sessions: dict[int, Session] = {}

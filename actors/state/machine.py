@@ -18,10 +18,13 @@ Answer: TypeAlias = tuple[str | None, Value]
 
 
 class StateMachine(msgspec.Struct):
-    """A state machine uses only its state and the command: no clock, no random numbers, no order of hashes."""
+    """A deterministic state machine, which may use only its state and the command.
+
+    It must not depend on a clock, on random numbers or on the order of hashes.
+    """
 
     def apply(self, command: Command, at: int = 0) -> Answer:
-        """Apply a command, and return its answer. The same command may be in the log twice.
+        """Apply a command, and return its result. The same command may be in the log twice.
 
         Args:
             at: the index of its entry.

@@ -12,10 +12,12 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class BitRot(Fault, frozen=True, omit_defaults=True):
-    """Crash `nodes` and corrupt a random item in one of their logs: when they restart, the log ends before it.
+    """Crash `nodes`, and corrupt a random entry in one of their logs.
 
-    On real servers it damages their `files`. A server may then exit or refuse to start. A pattern that matches no file
-    makes the run not ok, unless the step has `allow_empty: true`.
+    After the restart, the log ends before that entry.
+
+    On a real server, it damages the files that match `files`, so the server may exit or refuse to start. If no file
+    matches, the run is not ok, unless the step has `allow_empty: true`.
     """
 
     effects: ClassVar = ()
@@ -29,7 +31,7 @@ class BitRot(Fault, frozen=True, omit_defaults=True):
     nodes: Target
     files: str | None = None  # a pattern of paths in a real server's folder, in which `*` matches `/` too
     how: Literal["flip", "truncate", "delete"] = "flip"  # what happens to a file
-    pick: Literal["random", "newest", "all"] = "random"  # which of the matching files: one, or all
+    pick: Literal["random", "newest", "all"] = "random"  # which of the matching files to damage
     bits: Annotated[int, Most(1_000_000)] = 1  # how many random bits `flip` changes in each file
     by: Size | None = None  # how much `truncate` cuts off; by default a random part
 

@@ -10,7 +10,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class BoundedInbox(NodeFault, kw_only=True, frozen=True):
-    """Queue at most `messages` at each of `nodes`, which takes `time` per message; drop the excess."""
+    """Limit the inbox of each of `nodes` to `messages`, and drop the excess. Each message takes `time` to handle."""
 
     effects: ClassVar = ("delay",)
     _outlasts_orders: ClassVar = False

@@ -11,7 +11,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 class Buggify(NodeFault, kw_only=True, frozen=True):
     """Make the failure `point` fail with probability `share` each time that `nodes` reach it.
 
-    Source: FoundationDB. A protocol names its points by `node.fails("name")`.
+    Source: FoundationDB. A protocol marks a failure point by calling `node.fails("name")`.
     """
 
     effects: ClassVar = ()

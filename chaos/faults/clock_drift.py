@@ -11,7 +11,10 @@ _MAX_PPM = 10_000_000
 
 
 class ClockDrift(NodeFault, kw_only=True, frozen=True):
-    """Make the clocks of `nodes` gain `ppm` microseconds a second, or lose if negative. Quartz is within 100 ppm."""
+    """Make the clocks and timers of `nodes` run fast by `ppm` microseconds per second, or slow if it is negative.
+
+    A quartz clock drifts by at most 100 ppm.
+    """
 
     effects: ClassVar = ()
     cuts: ClassVar = False

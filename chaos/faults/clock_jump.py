@@ -10,7 +10,11 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ClockJump(NodeFault, kw_only=True, frozen=True):
-    """Shift the wall clock of `nodes` forward or back by `by`. The monotonic clock and timers are unaffected."""
+    """Shift the wall clock of `nodes` forward or back by `by`. The monotonic clock and timers are unaffected.
+
+    Only systems that read the time of day notice the jump. For example, `dynamo` with `conflicts: lww` does, but `raft`
+    does not.
+    """
 
     effects: ClassVar = ()
     cuts: ClassVar = False

@@ -15,9 +15,9 @@ STEPS = 20
 
 
 class ClockSync(Fault, frozen=True):
-    """Slew the wall clock of `nodes` by `by` within `over`, in small steps, and hold it there.
+    """Move the wall clock of `nodes` in small steps, until it is off by `by` after the time `over`.
 
-    An asymmetric network path to the time server has the same effect, by half of the asymmetry.
+    The clock then stays off. An asymmetric network path to a time server causes such an error, of half the asymmetry.
     """
 
     effects: ClassVar = ()

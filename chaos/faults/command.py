@@ -13,9 +13,9 @@ from splitbrain.cluster.control import Control
 class Command(Fault, kw_only=True, frozen=True):
     """Run a shell command in the container and folder of each real server of `nodes`, whether it is up or down.
 
-    It has the server's variables, and the process ids of its commands in $PIDS. At the heal, `at_heal` runs on the
-    same nodes, and then the servers that have exited restart. A command that fails or times out makes the run not ok,
-    unless the step has `allow_empty: true`.
+    The command sees the server's environment variables, and $PIDS lists the server's process ids. At the heal,
+    `at_heal` runs on the same nodes, and then the servers that have exited restart. A command that fails or times out
+    makes the run not ok, unless the step has `allow_empty: true`.
     """
 
     effects: ClassVar = ()
@@ -25,10 +25,11 @@ class Command(Fault, kw_only=True, frozen=True):
 
     nodes: Target
     run: str  # the command, for `sh -e`
-    at_heal: str = ""  # the command for the heal
+    at_heal: str = ""  # the command to run when the fault heals
     timeout_ns: DurationNs = 30 * SECOND  # each command is killed after this time
-    may_stop: Literal["all", "nodes", "nobody"] = "nodes"  # the servers that it may stop or remove
-    stop_within_ns: DurationNs = 3 * SECOND  # how long after each command these may still fail; then only exit cleanly
+    may_stop: Literal["all", "nodes", "nobody"] = "nodes"  # the servers that the command may stop or remove
+    stop_within_ns: DurationNs = 3 * SECOND
+    """For this long after each command, those servers may exit with an error; later only cleanly."""
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [(key, "it has a NUL character") for key in ("run", "at_heal") if "\0" in getattr(self, key)]

@@ -17,8 +17,8 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 class Configure(Rollout, kw_only=True, frozen=True):
     """Restart `nodes` one by one with another value of a `setting`, as `rolling_restart` does.
 
-    The setting is an integer setting of their system, such as a service's `workers`. If the step has an end, they are
-    then restarted one by one with the old value.
+    The setting must be an integer, such as a service's `workers`. If the step has an end, the servers are then
+    restarted one by one with the old value.
     """
 
     effects: ClassVar = ()
@@ -29,7 +29,7 @@ class Configure(Rollout, kw_only=True, frozen=True):
 
     nodes: Target
     setting: str  # the name of the setting that changes, as written in the file
-    to: int  # the setting's value from then on
+    to: int  # the setting's new value
     down_ns: DurationNs = 200 * MS
     pause_ns: DurationNs = 500 * MS
 

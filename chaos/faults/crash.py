@@ -12,8 +12,8 @@ from splitbrain.cluster.fault_description import BuiltInWording
 class Crash(Fault, frozen=True):
     """Crash `nodes`, or all nodes on the hosts of the nodes in `host_of` (`cluster.density` nodes share a host).
 
-    They fall silent, so calls to them time out. An emulated node loses its unsynced disk writes too, except for a
-    random number of records.
+    The nodes stop responding, so calls to them time out. An emulated node also loses its unsynced disk writes, except
+    for a random number of records.
     """
 
     effects: ClassVar = ("restart",)

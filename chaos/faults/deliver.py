@@ -10,7 +10,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Deliver(MessageFault, kw_only=True, frozen=True):
-    """Let one message that is in flight or held arrive now. Over TCP, it must be the oldest of its link."""
+    """Deliver now one message that is in flight or held. Over TCP, it must be the oldest message on its link."""
 
     action: ClassVar = "deliver"
     effects: ClassVar = ()

@@ -9,9 +9,13 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class DiskFull(NodeFault, kw_only=True, frozen=True):
-    """Leave no space on the disks of `nodes`. New log entries wait; small facts are still replaced in place.
+    """Fill the disks of `nodes`. Appends to a log wait, but values that are overwritten in place are still saved.
 
-    A real server gets `ENOSPC` instead. If it then exits, it is restarted when the fault heals.
+    On a real server, a write that makes a file longer fails with `ENOSPC`. If the server then exits, it is restarted
+    when the fault heals.
+
+    The fault does not affect a database that writes into space that it has reserved. Nor does it affect `dynamo`
+    without `sync_every`, which overwrites its keys in place; use `read_only` there.
     """
 
     effects: ClassVar = ()

@@ -17,7 +17,7 @@ Errno: TypeAlias = Literal["EIO", "ENOSPC", "EDQUOT", "EROFS", "EACCES", "EMFILE
 class FailedCall(Fault, frozen=True):
     """Fail the one system call of `nodes` that the step's `during` names; only for real servers in virtual time.
 
-    A server that exits within 5 s is restarted, and its exit is no violation.
+    A server that exits within 5 s is restarted, and its exit does not count as a violation.
     """
 
     effects: ClassVar = ()

@@ -9,7 +9,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class FailedFsync(NodeFault, kw_only=True, frozen=True):
-    """Make the next fsync of `nodes` fail, which stops them; when it heals they restart from what was durable.
+    """Make the next fsync of `nodes` fail, which stops them. At the heal, they restart with their durable data.
 
     A real server gets an error instead, and is restarted only if it exits.
 

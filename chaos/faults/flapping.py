@@ -12,7 +12,8 @@ from splitbrain.cluster.fault_description import BuiltInWording
 class Flapping(LinkFault, kw_only=True, frozen=True):
     """Take the links from and to `nodes` down for `time`, up for `time`, and so on while it lasts.
 
-    The periods count from the start of the run, and its first is up. So the links may be up when the fault begins.
+    These intervals are counted from the start of the run, beginning with an interval in which the links are up. The
+    links may therefore be up when the fault begins.
     """
 
     effects: ClassVar = ("loss",)

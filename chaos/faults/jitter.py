@@ -10,7 +10,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Jitter(LinkFault, kw_only=True, frozen=True):
-    """Add a random part of `time` to the latency of every message from or to `nodes`; their order is kept."""
+    """Delay every message from or to `nodes` by a random time up to `time`, but keep the messages in order."""
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False

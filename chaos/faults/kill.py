@@ -14,7 +14,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Kill(Fault, frozen=True):
-    """End the processes of `nodes`, as `kill -9` does; when it heals they restart with all their files.
+    """End the processes of `nodes`, as `kill -9` does. At the heal, they restart with all their files.
 
     Their machines stay up, so open requests are reset and new ones are refused, whereas a `crash` is silent. An
     emulated node keeps its unsynced writes, and a program its working folder. A system that excludes `crash` from its
@@ -29,8 +29,8 @@ class Kill(Fault, frozen=True):
     wording: ClassVar = BuiltInWording(title="{nodes} killed", begins="{nodes} {is} killed", verb="kill")
 
     nodes: Target
-    refuses: bool = True  # false: emulated nodes and programs are silent, as after a crash
-    grace_ns: DurationNs = 0  # above 0, a planned stop: each server drains first, for at most this long
+    refuses: bool = True  # if false, emulated nodes and programs don't refuse requests, but are silent as after a crash
+    grace_ns: DurationNs = 0  # if above 0, the stop is planned: each server first drains, for at most this long
 
     def lacks(self, system: type[Actor]) -> str | None:
         reason = why_no_drain(system) if self.grace_ns else None

@@ -14,9 +14,9 @@ MILLION = 1_000_000
 
 
 class LeapSecond(Fault, frozen=True):
-    """Insert a second into the clocks of `nodes`: by a `step` back, or by a `smear` over `over`.
+    """Insert a leap second into the clocks of `nodes`, either as one step back or as a gradual smear.
 
-    A smear slows both clocks; real ones take a day, at 11.6 ppm.
+    A smear slows both the wall clock and the monotonic clock. In production, a smear takes a day, at 11.6 ppm.
     """
 
     effects: ClassVar = ()

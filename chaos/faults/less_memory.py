@@ -9,7 +9,10 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class LessMemory(NodeFault, kw_only=True, frozen=True):
-    """Take away a `share` of the memory of `nodes`. A system with a cache, such as `relational`, reads more."""
+    """Take away a `share` of the memory of `nodes`.
+
+    A system with a cache, such as `relational`, then reads more from its disk.
+    """
 
     effects: ClassVar = ()
     cuts: ClassVar = False

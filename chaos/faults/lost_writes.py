@@ -8,7 +8,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class LostWrites(NodeFault, kw_only=True, frozen=True):
-    """Make every fsync of `nodes` report success without syncing; at the heal they lose those writes, and restart.
+    """Make every fsync of `nodes` report success without syncing. At the heal, they lose those writes and restart.
 
     Source: LazyFS (Ramos and others, "When Amnesia Strikes", 2024).
     """

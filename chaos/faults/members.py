@@ -27,8 +27,8 @@ class Members(OperatorStep, kw_only=True, frozen=True):
     voters: Target
     learners: Target | None = None
     joint: bool = False  # whether to use joint consensus even where one voter changes
-    witnesses: Target | None = None  # those of the voters that store no payload
-    leave: bool = True  # false: a joint configuration stays until `leave_joint`
+    witnesses: Target | None = None  # the voters that store no payload
+    leave: bool = True  # if false, the cluster stays in a joint configuration until a `leave_joint` step
 
     def message(self, meaning: CachedResolve) -> Message:
         learners = meaning(self.learners) if self.learners else ()

@@ -10,7 +10,10 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class MisdirectedRead(Fault, frozen=True):
-    """Crash `nodes`; when they restart they read one random item of a log twice, in place of its neighbour."""
+    """Crash `nodes`.
+
+    When they restart, they read one random log entry twice: the second time instead of its neighbour.
+    """
 
     effects: ClassVar = ()
     stops: ClassVar = True

@@ -10,7 +10,10 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Pause(Fault, frozen=True):
-    """Pause `nodes`. Messages that they had sent still arrive; when it heals they handle the waiting ones, in order."""
+    """Pause `nodes`.
+
+    Messages that they have sent still arrive. At the heal, they handle the waiting messages in order.
+    """
 
     may_target_clients: ClassVar = True
     effects: ClassVar = ("delay",)

@@ -11,11 +11,11 @@ from splitbrain.cluster.models.power_cut import PowerCut
 
 
 class PowerLoss(Fault, frozen=True):
-    """Cut the power of `nodes`: they fall silent and lose their unsynced writes; when it heals they restart.
+    """Cut the power of `nodes`: they stop responding and lose their unsynced writes. At the heal, they restart.
 
     For an emulated node it is a `crash`, which keeps a random number of the unsynced records. A program keeps its
-    working folder, since its syncs are not seen. A system that excludes `crash` from its fault model excludes
-    `power_loss` too.
+    working folder, because splitbrain does not observe its syncs. A system that excludes `crash` from its fault model
+    excludes `power_loss` too.
     """
 
     effects: ClassVar = ("restart",)

@@ -11,7 +11,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RemoveNode(ClusterFault, kw_only=True, frozen=True):
-    """Let `nodes` leave. If the step has an end, they join again then."""
+    """Remove `nodes` from the cluster. If the step has an end, they are added again at that time."""
 
     takes_down: ClassVar = True
     wording: ClassVar = BuiltInWording(

@@ -10,7 +10,8 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Reorder(LinkFault, kw_only=True, frozen=True):
-    """Delay a `share` of the messages from or to `nodes` by a random part of `time`, out of order."""
+    """Delay a `share` of the messages from or to `nodes` by a random time up to `time`, so that others overtake them.
+    """
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False

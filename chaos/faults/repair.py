@@ -13,7 +13,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Repair(OperatorStep, kw_only=True, frozen=True):
-    """Let each running server of `nodes` bring all replicas of its keys up to date, whatever `anti_entropy` says.
+    """Make each running server of `nodes` bring all replicas of its keys up to date, regardless of `anti_entropy`.
 
     The repair goes on in the background, and uses the processors, links and disks that `cluster` describes. It fails
     if a replica is dead, the ring changes or the server stops. To make the next step wait for the repair of one server,

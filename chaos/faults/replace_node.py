@@ -12,7 +12,8 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class ReplaceNode(ClusterFault, kw_only=True, frozen=True):
-    """Replace `nodes` with the same number of servers, `by`. If the step has an end, they change back then."""
+    """Replace `nodes` with the same number of other servers, `by`. If the step has an end, the change is then undone.
+    """
 
     # Among the nodes of its record, those that leave come first.
     wording: ClassVar = BuiltInWording(

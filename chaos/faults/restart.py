@@ -11,7 +11,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Restart(Fault, frozen=True):
-    """Crash `nodes`, and restart them after `down`. Nothing is left to heal then."""
+    """Crash `nodes`, and restart them after `down`. The fault then ends by itself."""
 
     effects: ClassVar = ("restart",)
     stops: ClassVar = True

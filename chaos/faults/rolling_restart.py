@@ -15,10 +15,15 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class RollingRestart(Rollout, frozen=True):
-    """Restart `nodes` one by one: each drains, stays `down`, and becomes ready; then a `pause` follows.
+    """Restart `nodes` one by one, in the order in which they are listed.
 
-    With `stop: kill` or `stop: crash`, it waits neither for a drain nor for the server to catch up. The next one waits
-    while other faults keep the largest allowed number of servers down.
+    Each server drains, stays down for `down`, and restarts. The next server follows `pause` after this one is ready,
+    which for a replica means that it has caught up. For example, `nodes: [not leader, leader]` restarts the leader
+    last. If a server never becomes ready, or the time runs out, the remaining servers are not restarted, and a note in
+    the result reports that.
+
+    With `stop: kill` or `stop: crash`, the step waits neither for a drain nor for the server to catch up. The next
+    restart always waits while other faults keep the maximum number of servers down.
     """
 
     effects: ClassVar = ("restart",)

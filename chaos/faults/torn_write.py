@@ -8,7 +8,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class TornWrite(NodeFault, kw_only=True, frozen=True):
-    """Tear the next write of `nodes` after half of its record, and stop them; they restart from that disk."""
+    """Stop `nodes` halfway through their next disk write. They restart with the half-written record on disk."""
 
     effects: ClassVar = ()
     stops: ClassVar = True

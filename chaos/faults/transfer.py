@@ -12,7 +12,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Transfer(OperatorStep, kw_only=True, frozen=True):
-    """Let the leader hand leadership over to one server, `to`."""
+    """Make the leader transfer its leadership to the server `to`."""
 
     asks: ClassVar = (TransferLeadership,)
     # Its nodes are all that get the command, and only the detail has those that it names.

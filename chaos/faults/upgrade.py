@@ -16,8 +16,8 @@ class Upgrade(Rollout, kw_only=True, frozen=True):
     """Restart `nodes` one by one in version `to`, as `rolling_restart` does.
 
     Naming an older version turns an up-to-date cluster into a mixed one. If the step has an end, they are then
-    restarted one by one in their former version. The next one waits while other faults keep the largest allowed number
-    of servers down.
+    restarted one by one in their former version. The next restart waits while other faults keep the maximum number of
+    servers down.
     """
 
     effects: ClassVar = ()

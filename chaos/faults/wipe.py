@@ -10,7 +10,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Wipe(Fault, frozen=True):
-    """Crash `nodes`; when it heals they restart and have forgotten everything."""
+    """Crash `nodes`, and erase their disks. At the heal, they restart empty."""
 
     effects: ClassVar = ()
     stops: ClassVar = True

@@ -8,7 +8,10 @@ from splitbrain.cluster.models.distributions import Distribution, added
 
 
 class NodeImpairments(msgspec.Struct, frozen=True, kw_only=True):
-    """The defaults are a healthy node. Several impairments of a node add up."""
+    """The impairments of a node's disk, clocks, CPU and process.
+
+    The defaults describe a healthy node, and several impairments add up.
+    """
 
     fsync_extra_ns: int | Distribution = 0  # each sync takes this much longer
     fsync_fails: bool = False  # the next sync fails; the node stops, since it can't know what its disk holds

@@ -9,7 +9,7 @@ from splitbrain.cluster.sim.copies import attributes_of, detached
 
 
 class NodeState:
-    """A node as it was when it was inspected. The attributes of its actor are its own: `state.term`, `state.commit`.
+    """A node as it was when it was inspected. It exposes its actor's attributes, such as `state.term`.
 
     They are copies: later steps don't change them, and changing them does not change the run. Inside them a node is
     its `id`, as in the actor's code. A node that is down has none, and raises AttributeError.

@@ -17,7 +17,7 @@ Outcome = Literal["done", "queued", "dropped", "failed"]
 
 
 class Pending(msgspec.Struct, frozen=True, kw_only=True, repr_omit_defaults=True):
-    """Something that is due in a simulation: a message, a timer, the end of a disk's sync, or a scheduled fault.
+    """A scheduled event of a simulation: a message, a timer, the end of a disk's sync, or a scheduled fault.
 
     Two kinds are rare: a `turn` of a host on the cores that `cluster.capacity` models, and a `detour` of a latency
     profile.
@@ -43,7 +43,7 @@ class Emitted(NamedTuple):
 
 
 class StepResult(Pending, frozen=True, kw_only=True, repr_omit_defaults=True):
-    """What one step of a simulation did, with the fields of the `Pending` that it was."""
+    """What one step of a simulation did, with the fields of the `Pending` event that it executed."""
 
     time_ns: int
     outcome: Outcome = "done"  # queued: it waits in the mailbox; dropped: the node is down or full; failed: the disk

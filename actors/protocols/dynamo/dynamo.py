@@ -1,9 +1,9 @@
 """A leaderless store in the manner of Dynamo: each key has several replicas, and any server takes requests.
 
-Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The layers, each a subclass
-of the one before: membership_gossip, swim, phi_detector, ring, replica, taken_puts, write, region_relay, read, hints,
-anti_entropy, tombstones, ring_changes, lost_partitions, ring_commands, command_gossip, refusals, last_member,
-plain_requests, drain. docs/internals/protocols.md shows the order in which they are called.
+Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The code has these layers,
+each a subclass of the one before: membership_gossip, swim, phi_detector, ring, replica, taken_puts, write,
+region_relay, read, hints, anti_entropy, tombstones, ring_changes, lost_partitions, ring_commands, command_gossip,
+refusals, last_member, plain_requests, drain. docs/internals/protocols.md shows the order in which they are called.
 """
 
 from collections import Counter
@@ -53,7 +53,7 @@ class PendingScan(msgspec.Struct):
 
 
 class Dynamo(Drain, TimeLimited):
-    """One server."""
+    """One server of the system `dynamo`.""""
 
     client_choice = "nearest"
     client_type = ContextClient

@@ -47,7 +47,7 @@ class SwimSettings(Settings, frozen=True):
 
     probe_every_ns: DurationNs = SECOND  # how often each server probes another: SWIM's protocol period
     probe_timeout_ns: DurationNs = 300 * MS  # how long a probe waits before indirect probes start
-    indirect: int = 3  # how many other servers probe a server that does not answer
+    indirect: int = 3  # how many other servers probe a server that does not respond
     suspicion_periods: int = 3  # a suspect is declared dead after this many periods times log2(servers)
 
     def problems(self) -> list[tuple[str, str]]:

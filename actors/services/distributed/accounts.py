@@ -1,9 +1,9 @@
 """The accounts at one service: a participant in two-phase commit and in sagas. It also makes local transfers.
 
 **Two-phase commit.** `prepare` locks the accounts of a transaction and votes yes: a promise to commit on request, which
-is on disk before the answer leaves. From then on only the coordinator can end the transaction, by `commit` or `abort`;
-a participant that gets neither queries the outcome. A request that meets a lock is refused instead of waiting, so there
-are no deadlocks.
+is on disk before the response is sent. From then on only the coordinator can end the transaction, by `commit` or
+`abort`; a participant that gets neither queries the outcome. A request that meets a lock is refused instead of waiting,
+so there are no deadlocks.
 
 **Saga.** `do` applies a step at once, visibly to all; `undo` compensates it. Each step has a key, and happens once. A
 step that was undone before it was done, or was refused, is recorded as undone, so a late duplicate of it is refused.

@@ -1,8 +1,8 @@
 """A saga: the steps of a transfer are applied one after another, each at once and visibly to all.
 
 Debits come first, then credits. If a step is refused, or not answered after `tries`, the steps are compensated in
-reverse order, including the one that may have been applied. After the last step that can be refused there is no way
-back: that step is the **pivot**. From then on each step is retried until it succeeds.
+reverse order, including the one that may have been applied. The last step that can be refused is the **pivot**: once it
+has succeeded, the saga is never compensated. From then on each step is retried until it succeeds.
 
 The saga's direction is on disk. After a crash, a saga without a direction yet tries its steps again; one that has
 turned forward or back keeps that direction. Each step has a key, the saga and its number, so that it happens once.
@@ -25,7 +25,7 @@ OPEN, FORWARD, BACK = "open", "forward", "back"
 class SagaSettings(RowsSettings, frozen=True):
     """The settings of a saga."""
 
-    tries: int = 3  # how often a step is tried before the saga turns back
+    tries: int = 3  # how often a step is tried before the saga is compensated
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("tries", "there must be 1 at least")] if self.tries < 1 else [])

@@ -6,7 +6,7 @@ written. A transaction that is neither on disk nor being decided was aborted, so
 after a crash.
 
 A prepared participant is blocked until it learns the decision, which only the coordinator knows. On one server, a crash
-of the coordinator blocks it until the restart. On several, the next leader of their Raft group answers.
+of the coordinator blocks it until the restart. On several, the next leader of their Raft group responds.
 
 Reads are transactions as well. When all participants are prepared, all their accounts are locked, so the balances are
 of one moment. As there is nothing to apply, a read is always aborted.

@@ -1,7 +1,7 @@
-"""A read model of a ledger's accounts: it answers at once, from rows that lag a little behind the events.
+"""A read model of a ledger's accounts: it responds at once, from rows that lag a little behind the events.
 
-Version 2 of its code also has each account's turnover. It builds that from all old events, and meanwhile
-answers from the old model (fault `upgrade`).
+After an `upgrade` to version 2, it also computes each account's turnover. It builds that model from all old events, and
+meanwhile responds from the old one.
 """
 
 from typing import Any, ClassVar
@@ -22,9 +22,9 @@ class BalancesSettings(ServiceSettings, frozen=True):
     """The settings of the read model."""
 
     store: str = "events"  # the event store that it follows
-    row_ns: DurationNs = 0  # CPU time for each row that some events change
+    row_ns: DurationNs = 0  # CPU time for each row that a batch of events changes
     look_ns: DurationNs = 0  # CPU time to answer a read
-    cores: int = 16  # answers and changes that it works on at once
+    cores: int = 16  # reads and row changes that it works on at once
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

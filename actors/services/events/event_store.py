@@ -4,12 +4,12 @@ An append may name the version that the stream must have. If another writer has 
 a decision takes effect only if the state that it was based on is still the latest (optimistic concurrency). A snapshot
 of a stream's state is part of the record whose events lead to it.
 
-On several servers a read may be answered by a leader that was replaced and does not know it yet. Its answer is then
-stale but harmless, since an append that expects that version is refused. But its refusals, and its reads up to a past
-time, would stay wrong; so these answers wait until it has confirmed that it leads.
+With several servers, a leader that has been replaced may serve a read before it notices. That stale response is safe,
+because an append that expects the stale version is refused. A wrong refusal or a wrong read up to a past time would
+never be corrected, so the leader confirms its leadership before it sends those.
 
-A read up to a time always gets the same answer: before it is answered, the store records that all further events are
-later than that time, whatever its clock or the next leader's shows.
+A read up to a given time always returns the same events: before it responds, the store records that all further events
+are later than that time, whatever its clock or the next leader's shows.
 
 A read up to a time that is more than 500 ms ahead of the store's clock is refused with `time-not-reached`.
 """
@@ -35,7 +35,7 @@ OTHER_VERSION = "other-version"
 NOTHING = Appended("", 0, 0, 0, "", 1, (), ())  # an empty record, committed to confirm that a server leads
 NOT_YET = "time-not-reached"
 MOST_AHEAD_NS = 500 * MS  # how far the time of a read may be ahead of the store's; later events get later times
-WAIT_NS = 100 * MS  # how long `follow` waits for new events before an empty answer
+WAIT_NS = 100 * MS  # how long `follow` waits for new events before it returns nothing
 
 
 class Log(Records):
@@ -67,7 +67,7 @@ class Log(Records):
 class EventStoreSettings(ReplicatedSettings, frozen=True):
     """The settings of an event store."""
 
-    page: int = 1_000  # events in one answer, at most
+    page: int = 1_000  # the maximum number of events in one response
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -47,7 +47,7 @@ class Rows(msgspec.Struct, frozen=True):
 
 
 class Projection:
-    """One read model."""
+    """A read model: rows that are computed from the events of a store."""
 
     def __init__(
         self,

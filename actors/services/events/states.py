@@ -39,7 +39,7 @@ class State(NamedTuple):
 
 
 class States:
-    """The states of all streams of a kind."""
+    """Computes the states of streams from their events and snapshots."""
 
     def __init__(
         self, streams: Streams, apply: Apply, *, first: Value = None, snapshot_every: int | None = 100

@@ -21,7 +21,7 @@ Step: TypeAlias = Mapping[str, Callable[[Any], tuple[str, Value]]]
 
 
 class Upcasters:
-    """A chain of steps, from form 1 on."""
+    """A chain of functions that convert events from schema version 1 to the latest one."""
 
     def __init__(self, *steps: Step) -> None:
         self.steps = steps

@@ -25,7 +25,7 @@ class LikesSettings(ProtectedSettings, frozen=True):
     """The settings of servers that count likes."""
 
     cure: Literal["none", "salt", "split", "cache", "coalesce"] = "none"  # what is done about a hot key
-    hot: Share = 0.1  # a key with more than this share of a server's requests is hot
+    hot: Share = 0.1  # a key with more than this percentage of a server's requests is hot
     lifetime_ns: DurationNs = 100 * MS  # how long `cure: cache` keeps a count
     mutant: MutantName | None = None
 

@@ -5,8 +5,9 @@ all in-sync replicas have, of which there must be at least `min_in_sync`. A prod
 (`acks`): 0 does not wait, 1 waits for the leader, and `all` for the commit. The coordinator (the service `keeper`)
 picks the leaders.
 
-A broker syncs each record before it answers, whereas Kafka by default leaves it in the page cache without an fsync.
-`sync_every: 30s` does that too, and so loses acknowledged records if all in-sync replicas lose power.
+A broker syncs each record before it responds, whereas Kafka by default leaves it in the page cache without an fsync.
+With `sync_every: 30s`, a broker behaves like Kafka, and so loses acknowledged records if all in-sync replicas lose
+power.
 
 A new leader begins a new epoch. A follower whose log diverges from the leader's is truncated to where they agree.
 

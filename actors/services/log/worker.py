@@ -34,9 +34,9 @@ class WorkerSettings(ServiceSettings, frozen=True):
     commit: Literal["before", "after", "together"] = "after"  # when to commit, relative to the work on a record
     commit_every_ns: DurationNs = 0  # with after, the time between two commits; Kafka's clients use 5 s
     named_by: Literal["request", "place"] = "request"  # the name by which duplicates of a record are detected
-    looks_first: bool = False  # whether it first checks if a record was processed: two steps, not one
+    looks_first: bool = False  # whether it checks for a duplicate in a separate step before it processes a record
     work_ns: DurationNs = 0  # the time that each record takes
-    at_once: int = 1  # records that are done together, in the time of one
+    at_once: int = 1  # how many records are processed together, in the time that one takes
     to: str = "inbox"  # the service that processes the records; with `together` a log
     mutant: MutantName | None = None
 

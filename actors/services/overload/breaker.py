@@ -25,7 +25,7 @@ class Circuit:
 
 
 class Breaker(Cure):
-    """One circuit for each service that is called."""
+    """A circuit breaker, with one circuit for each service that is called."""
 
     refusal = "breaker-open"
 

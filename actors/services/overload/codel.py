@@ -19,7 +19,11 @@ INTERVAL_NS = 100 * MS  # overload: all waits were above the target for this lon
 
 
 class RequestCodel(Cure):
-    """If the last interval's shortest wait was above the target, refuses requests that waited twice the target."""
+    """CoDel for requests.
+
+    If the shortest wait in the last interval exceeded the target, it refuses requests that have waited twice the
+    target.
+    """
 
     def __init__(self) -> None:
         self.until_ns = 0  # the end of this interval
@@ -37,7 +41,7 @@ class RequestCodel(Cure):
 
 
 class PacketCodel(Cure):
-    """The control law for packets: the n-th drop in a row comes an interval / sqrt(n) after the one before."""
+    """CoDel for packets. The n-th drop in a row comes an interval / sqrt(n) after the previous one."""
 
     def __init__(self) -> None:
         self.long_from_ns = 0  # when dropping may begin if waits stay above the target; 0: the last was below

@@ -23,7 +23,10 @@ MOST_TRACKED = 10_000  # admitted requests; those that another mitigation drops 
 
 
 class VegasLimit(Cure):
-    """Admits `TOLERATED` times as many requests as can be worked on without waiting, and `FEW` more."""
+    """An adaptive concurrency limit.
+
+    It admits `TOLERATED` times as many requests as can run without waiting, plus `FEW`.
+    """
 
     def __init__(self, first: int = 10) -> None:
         self.limit = float(first)

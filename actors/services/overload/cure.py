@@ -35,7 +35,7 @@ class Cure:
         return time_ns
 
     def hedge_ns(self, service: str, function: str) -> int | None:
-        """How long a call waits for an answer before it is sent to a second server too; None: no hedging."""
+        """How long a call waits for a response before it is sent to a second server too; None: no hedging."""
         return None
 
     def call_ended(self, service: str, function: str, *, well: bool, took_ns: int, now_ns: int) -> None:

@@ -14,7 +14,7 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class LastIn(Cure):
-    """Last in, first out."""
+    """Serves the newest waiting request first."""
 
     def choose(self, queued: deque[Asked]) -> Asked:
         return queued.pop()

@@ -22,10 +22,10 @@ class ProtectedSettings(ServiceSettings, frozen=True):
 
     breaker: bool = False  # stop calling a service for a while if most calls to it fail
     deadlines: bool = False  # drop the work for a caller that has given up, also in further calls
-    order: Literal["first-in", "last-in"] = "first-in"  # which of the requests that wait is next
+    order: Literal["first-in", "last-in"] = "first-in"  # which waiting request is served next
     codel: Literal["none", "requests", "packets"] = "none"  # the rule for refusing requests that waited too long
     adaptive: bool = False  # find out how many requests can run at once, and refuse more
-    important: tuple[str, ...] = ()  # functions for which half of the queue is kept
+    important: tuple[str, ...] = ()  # functions for which half of the queue is reserved
     hedged: tuple[str, ...] = ()  # functions whose calls also go to a second server if the first one is slow
 
     _alternatives: ClassVar[Alternatives] = (

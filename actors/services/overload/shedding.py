@@ -13,7 +13,7 @@ from splitbrain.actors.services.overload.cure import Cure
 
 
 class Shedding(Cure):
-    """Keeps half of the queue, rounded up, for important requests."""
+    """Reserves half of the queue, rounded up, for important requests."""
 
     def __init__(self, queue: int, is_important: Callable[[Asked], bool], *, workers: int | None = None) -> None:
         """Create a shedder for a service with these settings.

@@ -1,4 +1,4 @@
-"""Users' browsers: they look up the store's region, cache the answer for its lifetime, and call that region."""
+"""Users' browsers: they look up the store's region, cache the result for its lifetime, and call that region."""
 
 from splitbrain.actors.flow import Busy, Failed
 from splitbrain.actors.message import Value

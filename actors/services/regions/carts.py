@@ -32,7 +32,10 @@ class CartSettings(ReplicaSettings, frozen=True):
 
 
 class Carts(Replica):
-    """One server: `add` and `remove` change a cart by one item, `read` returns the cart, or all its versions."""
+    """One server of the system `carts`.
+
+    `add` and `remove` change a cart by one item, and `read` returns the cart or all its versions.
+    """
 
     settings_type = CartSettings
     settings: CartSettings

@@ -1,8 +1,8 @@
 """A directory that sends users to the nearest healthy region, as a GeoDNS service does.
 
 It sends health checks to every server of the store. After several failed checks in a row a region is down. One that is
-back but has not caught up yet gets users only if there is no better one. Resolvers and browsers cache an answer for its
-lifetime, so a failed region gets users until all those answers have expired.
+back but has not caught up yet receives users only if no region is better. Resolvers and browsers cache each response
+for its lifetime, so users keep going to a failed region until those responses have expired.
 """
 
 from typing import Any, ClassVar
@@ -22,9 +22,9 @@ class DirectorySettings(ServiceSettings, frozen=True):
     """The settings of a directory."""
 
     of: str = "store"  # the service whose regions it knows
-    lifetime_ns: DurationNs = 5 * SECOND  # how long an answer may be kept
+    lifetime_ns: DurationNs = 5 * SECOND  # how long a response may be cached
     check_every_ns: DurationNs = 1 * SECOND  # the time between two health checks of a region
-    check_timeout_ns: DurationNs = 500 * MS  # how long it waits for an answer
+    check_timeout_ns: DurationNs = 500 * MS  # how long a health check waits for a response
     failures: int = 3  # checks in a row that must fail before a region is down
 
     _alternatives: ClassVar[Alternatives] = (

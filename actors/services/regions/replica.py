@@ -37,12 +37,12 @@ class News(Message, frozen=True):
 class ReplicaSettings(ServiceSettings, frozen=True):
     """The settings of a replica of a multi-region store."""
 
-    sends: Literal["changes", "states"] = "changes"  # what other servers get: a key's delta, or its whole state
+    sends: Literal["changes", "states"] = "changes"  # whether other servers receive a key's delta or its whole state
     waits_for: int = 0  # other servers that must have a change before it is acknowledged; 0: none
     push_every_ns: DurationNs = 0  # how long changes are collected before they are sent; 0: sent at once
     ask_every_ns: DurationNs = 1 * SECOND  # how often a server requests missing changes from the others
-    batch: Int64 = 500  # the most changes in the answer to such a request
-    clock: Literal["hybrid", "wall"] = "hybrid"  # the clock that gives writes their stamps
+    batch: Int64 = 500  # the maximum changes in the response to a request for missing changes
+    clock: Literal["hybrid", "wall"] = "hybrid"  # the clock that timestamps writes
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:

@@ -1,4 +1,4 @@
-"""Resolvers: they query the directory for the users of their region, and cache its answer for its lifetime.
+"""Resolvers: they query the directory for the users of their region, and cache each response for its lifetime.
 
 Some ignore the lifetime and cache it longer (`keeps`). Their users then stay with a region that has failed.
 """
@@ -16,7 +16,7 @@ class ResolverSettings(ServiceSettings, frozen=True):
     """The settings of resolvers."""
 
     of: str = "store"  # the service whose address users look up
-    keeps_ns: DurationNs = 0  # how long they keep any answer at least; 0: they respect its lifetime
+    keeps_ns: DurationNs = 0  # the minimum time for which they cache a response; 0: they respect its lifetime
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("keeps_ns", "it can't be below 0")] if self.keeps_ns < 0 else [])

@@ -42,8 +42,8 @@ class LogShippingSettings(ServiceSettings, frozen=True):
     """The settings of a database with standbys."""
 
     confirm: Literal["none", "majority", "all"] = "none"  # the servers besides the primary that must save a write first
-    reads: Literal["primary", "any"] = "primary"  # the servers that answer reads; standbys lag behind
-    resend_ns: DurationNs = 500 * MS  # what a standby has not confirmed by then is shipped again
+    reads: Literal["primary", "any"] = "primary"  # the servers that serve reads; standbys lag behind
+    resend_ns: DurationNs = 500 * MS  # entries that a standby has not confirmed after this time are sent again
     monitor: str = "monitor"  # the service that promotes standbys
     mutant: MutantName | None = None
     first_leader: str | None = None  # the server or region of the first primary; later promotions ignore it

@@ -1,6 +1,6 @@
 """The monitor of databases with standbys: it chooses the primary, on one server or on several by Raft.
 
-Each server regularly reports the end of its log. Each answer renews the primary's lease. When the primary has been
+Each server regularly reports the end of its log. Each response renews the primary's lease. When the primary has been
 silent for longer than its lease, a new term begins without a primary. Servers that know this term reject the old
 primary's entries, so their logs stop growing. Then the server with the most advanced log is promoted. Both steps are on
 the monitor's disk before they are announced, so no term ever has two primaries.

@@ -18,7 +18,7 @@ class IntakeSettings(ProtectedSettings, frozen=True):
     """The settings of intake servers."""
 
     way: Literal["one-by-one", "batches", "behind", "queue"] = "one-by-one"  # how rows reach the store
-    every_ns: DurationNs = 50 * MS  # of `batches` and `behind`: how long rows are gathered
+    every_ns: DurationNs = 50 * MS  # with `batches` or `behind`, how long rows are collected
 
     def problems(self) -> list[tuple[str, str]]:
         return super().problems() + ([("every_ns", "it must be above 0")] if self.every_ns <= 0 else [])

@@ -33,14 +33,16 @@ class TransactionWorkload(Workload, frozen=True):
     functions: ClassVar = ("txn",)
 
     level: Level | None = None  # the isolation level; without it the store's default
-    tries: Annotated[int, Most(_MAX_TRIES)] = 10  # the most tries of an aborted transaction, the first included
-    try_again_ns: DurationNs = 5 * MS  # the mean pause before the second try; it grows linearly with each further one
-    roll_back: Share = 0.0  # transactions that their client aborts after the last step
+    tries: Annotated[int, Most(_MAX_TRIES)] = 10
+    """The maximum attempts at a transaction that is aborted, including the first."""
+    try_again_ns: DurationNs = 5 * MS
+    """The mean pause before the second attempt; it grows linearly with each further one."""
+    roll_back: Share = 0.0  # the percentage of transactions that the client aborts after the last step
 
     known_before: ClassVar[bool] = False  # whether all steps are known before the first is answered
 
     def plan(self, draws: Any) -> Value:
-        """Draw what the next transaction is to do; all its tries do the same."""
+        """Draw what the next transaction will do; each of its attempts follows the same plan."""
         raise NotImplementedError
 
     def steps(self, plan: Value, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:

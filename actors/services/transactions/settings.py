@@ -8,7 +8,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, MutantName
 class TransactionSettings(ReplicatedSettings, frozen=True):
     """The settings of a transactional store. `level` applies to transactions that begin without one."""
 
-    level: Level = "serializable"  # the isolation level; serializable ones hold only if all transactions use the same
+    level: Level = "serializable"  # the isolation level; a serializable level holds only if all transactions use it
     idle_ns: DurationNs = SECOND  # time without a request after which a transaction is aborted
     checkpoint_every: int = 10_000  # commits after which a checkpoint replaces the log
     mutant: MutantName | None = None

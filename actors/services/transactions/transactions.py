@@ -19,8 +19,9 @@ number. `step`, `commit` and `abort` take that number, as a string; the value of
 counting from 1. `txn` takes a level and a whole transaction, ((f, key, value), ...). `read`, `write` and `append` take
 a key of the store.
 
-On several servers, the writes of a commit are one Raft entry, and no answer leaves before a majority has all earlier
-entries. If the leader fails during a commit, the outcome is unknown; a client that retries gets it from the next one.
+On several servers, the writes of a commit are one Raft entry, and no response is sent before a majority has all
+earlier entries. If the leader fails during a commit, the outcome is unknown; a client that retries gets it from the
+next one.
 
 Sources: Berenson et al., "A critique of ANSI SQL isolation levels", SIGMOD 1995; for SSI see `antidependencies.py`.
 """

@@ -1,7 +1,7 @@
 """Settings as a file would write them: the inverse of `quantities`, and the purpose of each setting.
 
-A setting's purpose is the comment after its field, or else its entry in `setting_purposes`. The generated documents
-and `explain` show it.
+A setting's purpose is the comment after its field, a docstring of one line below it, or else its entry in
+`setting_purposes`. The generated documents and `explain` show it.
 """
 
 import inspect
@@ -18,9 +18,38 @@ from splitbrain.cluster.models.distributions import LONGEST_NS, Distribution, Ra
 
 _SIZES = (("GiB", 1 << 30), ("GB", 10**9), ("MiB", 1 << 20), ("MB", 10**6), ("KiB", 1 << 10), ("kB", 10**3))
 _TIMES = (("h", 3_600_000_000_000), ("min", 60_000_000_000), ("s", 10**9), ("ms", 10**6), ("us", 10**3))
-_FIELD = re.compile(r"^    (\w+): [^#]*?#\s*(.*)$")
+_COMMENTED_FIELD = re.compile(r"^    (\w+): [^#\n]*#[ \t]*(.*)$", re.MULTILINE)
+_DOCUMENTED_FIELD = re.compile(r'^    (\w+): .*\n    """(.+?)\.?"""$', re.MULTILINE)
+_CAPITALISED_WORD = re.compile(r"^[A-Z](?=[a-z ])")
 _BY_REGION = dict[str, Share] | None
-_PLAIN = {int: "a whole number", float: "a number", bool: "true or false", str: "a text", Any: "any value"}
+_PLAIN = {int: "a whole number", float: "a number", bool: "true or false", str: "a string", Any: "any value"}
+_REGION_MIX = "percentages by region such as {us-east-1: 80%, eu-west-1: 20%}"
+
+TYPES: dict[str, str] = {
+    "duration": Unit.DURATION.value,
+    "duration range": Unit.DURATION_RANGE.value,
+    "random duration": Unit.RANDOM_DURATION.value,
+    "percentage": Unit.SHARE.value,
+    "rate": Unit.RATE.value,
+    "size": Unit.SIZE.value,
+    "bandwidth": Unit.BANDWIDTH.value,
+    "target": Unit.TARGET.value,
+    "target pair": Unit.TARGET_PAIR.value,
+    "target groups": Unit.TARGET_GROUPS.value,
+    "function mix": Unit.MIX.value,
+    "region mix": _REGION_MIX,
+    "commands": Unit.COMMANDS.value,
+    "variables": Unit.VARIABLES.value,
+    "boolean": _PLAIN[bool],
+}
+"""The name of a type in the manual -> its description, as `allowed_values` and error messages word it."""
+_TYPE_NAMES = {description: name for name, description in TYPES.items()} | {
+    _PLAIN[int]: "integer",
+    _PLAIN[float]: "number",
+    _PLAIN[str]: "string",
+    "a list of": "list of",
+}
+_DESCRIBED_TYPE = re.compile("|".join(map(re.escape, sorted(_TYPE_NAMES, key=len, reverse=True))))
 
 
 def duration_text(value_ns: int) -> str:
@@ -119,7 +148,7 @@ def allowed_values(annotation: Any) -> str:
     if unit is not None:
         return unit.value
     if annotation == _BY_REGION:
-        return "shares by name such as {us-east-1: 80%, eu-west-1: 20%}"
+        return _REGION_MIX
     parts = [part for part in getattr(annotation, "__args__", ()) if part not in (type(None), Ellipsis)]
     if annotation in _PLAIN:
         return _PLAIN[annotation]
@@ -130,7 +159,14 @@ def allowed_values(annotation: Any) -> str:
     if getattr(annotation, "__origin__", None) is dict:
         return f"{{NAME: {allowed_values(parts[1])}}}"
     inner = " or ".join(map(allowed_values, parts))
-    return f"a list of {inner}" if getattr(annotation, "__origin__", None) is tuple else inner
+    if getattr(annotation, "__origin__", None) is not tuple:
+        return inner
+    return "a list of strings" if inner == _PLAIN[str] else f"a list of {inner}"
+
+
+def type_name(allowed: str) -> str:
+    """Shorten a result of `allowed_values` for a table: "a time such as 150ms or 2s" becomes "duration"."""
+    return _DESCRIBED_TYPE.sub(lambda found: _TYPE_NAMES[found[0]], allowed)
 
 
 def default_text(field: msgspec.structs.FieldInfo) -> str:
@@ -144,7 +180,7 @@ def default_text(field: msgspec.structs.FieldInfo) -> str:
 
 @cache
 def purposes(kind: type[msgspec.Struct]) -> dict[str, str]:
-    """Each field's purpose: the comment after it in its class or a base class, else from `setting_purposes`."""
+    """Each field's purpose: its comment or docstring in its class or a base class, else from `setting_purposes`."""
     from splitbrain.experiments.define.spec.setting_purposes import purpose_of  # lazy: only for help and errors
 
     bases = [
@@ -154,10 +190,10 @@ def purposes(kind: type[msgspec.Struct]) -> dict[str, str]:
     listed = {field: purpose_of(names, file_key(field)) for field in kind.__struct_fields__}
     by_field = {field: purpose for field, purpose in listed.items() if purpose}
     for base in reversed(bases):
-        for line in _classes_in(inspect.getfile(base)).get(base.__name__, ()):
-            match = _FIELD.match(line)
-            if match:
-                by_field[match[1]] = match[2]
+        body = "".join(_classes_in(inspect.getfile(base)).get(base.__name__, ()))
+        for field, sentence in _DOCUMENTED_FIELD.findall(body):
+            by_field[field] = _CAPITALISED_WORD.sub(lambda letter: letter[0].lower(), sentence)
+        by_field.update(_COMMENTED_FIELD.findall(body))
     return by_field
 
 

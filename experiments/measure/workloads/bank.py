@@ -23,8 +23,8 @@ class Bank(TransactionWorkload, frozen=True):
 
     accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4  # how many accounts there are; fewer give more conflicts
     balance: int = 100  # the initial balance of each account
-    largest: int = 20  # the largest amount of a transfer; none overdraws its account
-    reads: Share = 0.5  # the share of the transactions that read all accounts
+    largest: int = 20  # the largest amount of a transfer; no transfer overdraws an account
+    reads: Share = 0.5  # the percentage of transactions that read all accounts
 
     def plan(self, draws: random.Random) -> Value:
         """Draw (accounts, amount): all accounts and 0 for a read, or the source and the target of a transfer."""

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.workloads.register import pick
 class _KeywordSettings(Workload, frozen=True, kw_only=True):
     """Keyword-only, so that a subclass's fields keep their positions."""
 
-    read_only_functions: tuple[str, ...] = ("read",)  # those of the mix that clients may resend after a reset
+    read_only_functions: tuple[str, ...] = ("read",)  # the functions that clients may resend after a connection reset
 
 
 class Calls(_KeywordSettings, frozen=True):

@@ -19,8 +19,8 @@ class Carts(SettlingWorkload, frozen=True):
     _preload_functions: ClassVar = PreloadFunctions(write="add", read="read")
 
     keys: int = 20  # number of carts; fewer give more conflicts
-    removes: Share = 0.1  # the share of the operations that remove an item
-    reads: Share = 0.4  # the share of the operations that read
+    removes: Share = 0.1  # the percentage of operations that remove an item
+    reads: Share = 0.4  # the percentage of operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         key, drawn = f"k{self._draw_key_index(rng, self.keys) + 1}", rng.random()

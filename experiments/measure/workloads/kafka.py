@@ -19,8 +19,8 @@ class Kafka(Workload, frozen=True):
     _follows_key_zipf: ClassVar = True
 
     partitions: int = 6  # the partitions that it sends to; the log must have as many
-    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # most steps of a transaction
-    sends: Share = 0.5  # the share of the steps that send; the others poll
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # maximum steps in a transaction
+    sends: Share = 0.5  # the percentage of steps that send; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         steps: list[Any] = []

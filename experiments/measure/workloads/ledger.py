@@ -22,7 +22,7 @@ class Ledger(Workload, frozen=True):
 
     accounts: int = 20  # number of accounts; fewer give more conflicts
     most: Int64 = 50  # largest amount of a move
-    deposits: Share = 0.5  # the share of the moves that are deposits
+    deposits: Share = 0.5  # the percentage of moves that are deposits
     ago_ns: DurationNs = 2 * SECOND  # how far back `past` may query
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 

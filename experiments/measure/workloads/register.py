@@ -23,7 +23,8 @@ class Register(Workload, frozen=True):
 
     keys: int = 8
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"read": 0.5, "write": 0.5})
-    wrong_compares: bool = True  # whether three compares in seven expect no value, an older one or a newer one
+    wrong_compares: bool = True
+    """Whether 3 in 7 compare-and-sets expect a wrong value: none, an older one or a newer one."""
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         key = f"k{self._draw_key_index(rng, self.keys) + 1}"

@@ -25,8 +25,8 @@ class _RandomTransactions(TransactionWorkload, frozen=True):
 
     keys: int = 8  # how many keys are in use at a time
     writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
-    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # most steps of a transaction
-    writes: Share = 0.5  # the share of the steps that write
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # maximum steps in a transaction
+    writes: Share = 0.5  # the percentage of steps that write
 
     def plan(self, draws: random.Random) -> Value:
         """Draw the steps, each as (function, index among the keys in use)."""
@@ -96,7 +96,7 @@ class Predicate(_RandomTransactions, frozen=True):
     model: ClassVar = "predicate"
 
     writes_per_key: int = 4
-    ranges: Share = 0.3  # the share of the reads that query a range
+    ranges: Share = 0.3  # the percentage of reads that query a range
     for_update: bool = False  # whether to lock a key when it is read to be written (`select for update`)
 
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:

@@ -21,9 +21,9 @@ class Transfers(SettlingWorkload, frozen=True):
     _follows_key_zipf: ClassVar = True
 
     customers: int = 100  # number of customers; fewer give more conflicts
-    places: tuple[str, ...] = ("east", "west")  # the services where each has an account
+    places: tuple[str, ...] = ("east", "west")  # the services at which each customer has an account
     most: int = 40  # largest amount that one account pays at once
-    reads: Share = 0.5  # the share of the operations that read
+    reads: Share = 0.5  # the percentage of operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         key = f"k{self._draw_key_index(rng, self.customers) + 1}"

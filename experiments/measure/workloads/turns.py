@@ -57,8 +57,8 @@ class Turns(ContextWorkload, frozen=True):
     functions: ClassVar = ("get", "put")
     client_type: ClassVar = TurnClient
 
-    writes: int = 100  # the puts of a region's clients together
-    blind: bool = False  # whether all clients but a region's first write without a context
+    writes: int = 100  # the total number of puts by the clients of a region
+    blind: bool = False  # whether all clients write without a context, except the first one in each region
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         return Call("put", GET.key, unique)

@@ -1,6 +1,6 @@
 """The public names, and their pages docs/reference/api.md and docs/reference/appendix/nodes.md.
 
-All are read from the source, which has the comments of fields too.
+All are read from the source. The pages show signatures and the first sentence of each docstring.
 """
 
 import ast
@@ -69,6 +69,19 @@ MEMBERS: dict[str, str] = {
 """Classes that also have internal members -> their public members. FIELDS means all fields."""
 FOR_THE_ENGINE = ("engine_type",)
 """Members that are public in no class."""
+WITH_FIELD_COMMENTS = ("Runs", "Harm", "Gate", "Verdict", "Operation")
+"""The results that most scripts read. The pages omit the comments on the fields of other classes."""
+WITH_WHOLE_DOCSTRING = ("Reply",)
+"""Its docstring is the only table of the values that each workload sends and expects."""
+
+BUILDING_BLOCKS = (
+    *("State machines and hashing", "Logs and event sourcing", "Overload", "Clocks", "Replicated data types"),
+    *("Built-in models", "The clients of built-in servers", "Tests"),
+)
+"""Topics whose classes have a summary, but whose methods have only their signatures."""
+
+_SENTENCE_END = re.compile(r"(?<=\.)\s+(?=[A-Z`(])|\n\n")
+_ENCODING_OPTION = re.compile(r", (?:gc|array_like|tag|omit_defaults|repr_omit_defaults)=\w+")
 
 
 class Definition(NamedTuple):
@@ -114,6 +127,7 @@ def members(defined: Definition) -> list[Definition]:
         return [by_name[name] for name in names if name not in FOR_THE_ENGINE]
     listed = MEMBERS[defined.name].split()
     fields = [member for member in by_name.values() if not _is_function(member)] if FIELDS in listed else []
+    fields = [field for field in fields if not field.name.startswith("_")]
     return [*fields, *(by_name.get(name) or _in_base(defined, name) for name in listed if name != FIELDS)]
 
 
@@ -204,7 +218,8 @@ def _sections(module: str, heading: str) -> Iterator[str]:
         for defined in (definition(module, name) for name in names):
             home = _homes()[defined.node]
             if home == module:
-                yield from (f"{heading}# `{defined.name}`\n", "\n".join(("```python", *_stub(defined), "```")))
+                stub = _stub(defined, summarise_methods=title not in BUILDING_BLOCKS)
+                yield from (f"{heading}# `{defined.name}`\n", "\n".join(("```python", *stub, "```")))
             else:
                 repeated.append(link(defined.name, _page_of(home, seen_from=module)))
         if repeated:
@@ -224,24 +239,40 @@ def _page_of(module: str, seen_from: str) -> str:
     return "../api.md" if seen_from == _NODES else ""
 
 
-def _stub(defined: Definition) -> Iterator[str]:
+def _stub(defined: Definition, *, summarise_methods: bool = True) -> Iterator[str]:
     """A definition as in its source, without the bodies of functions and without private members."""
     node = defined.node
     if not isinstance(node, ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef):
-        lines = _parsed(defined.module)[1][node.lineno - 1 : node.end_lineno]  # a constant or field, with its comment
-        yield from (line[node.col_offset :] for line in lines)
-        yield from _quoted(defined.doc)
+        yield from _assignment(defined, with_comment=True)
+        yield from _quoted(defined.doc)  # whole, since `help` can't show the docstring of a constant
         return
-    yield from (f"@{ast.unparse(decorator)}" for decorator in node.decorator_list)
-    yield from _signature(defined, node)
-    body = _quoted(defined.doc)
+    decorators = map(ast.unparse, node.decorator_list)
+    yield from (f"@{decorator}" for decorator in decorators if decorator != "abstractmethod")
+    yield from (_ENCODING_OPTION.sub("", line) for line in _signature(defined, node))
+    body = _quoted(defined.doc if defined.name in WITH_WHOLE_DOCSTRING else _summary(defined.doc))
     after_method = True
     for member in members(defined):
         is_method = _is_function(member)
         body += [""] if body and (is_method or after_method) else []
-        body += _stub(member)
+        if is_method:
+            body += _stub(member if summarise_methods else member._replace(doc=""))
+        else:
+            body += _assignment(member, with_comment=defined.name in WITH_FIELD_COMMENTS)
         after_method = is_method
     yield from (f"    {line}".rstrip() for line in body or ["..."])
+
+
+def _assignment(defined: Definition, *, with_comment: bool) -> Iterator[str]:
+    """The lines of a constant or a field."""
+    node = defined.node
+    for line in _parsed(defined.module)[1][node.lineno - 1 : node.end_lineno]:
+        yield line[node.col_offset :] if with_comment else line[node.col_offset :].partition("  # ")[0]
+
+
+def _summary(doc: str) -> str:
+    """A docstring's first sentence, and its section on attributes, since these are public members too."""
+    attributes = [paragraph for paragraph in doc.split("\n\n") if paragraph.startswith("Attributes:")]
+    return "\n\n".join((_SENTENCE_END.split(doc)[0], *attributes))
 
 
 def _signature(defined: Definition, node: ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef) -> Iterator[str]:

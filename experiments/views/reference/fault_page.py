@@ -1,5 +1,8 @@
 """docs/reference/faults.md: the faults and their settings."""
 
+from collections import defaultdict
+from collections.abc import Iterable
+
 from splitbrain.actors.real.faults import CLOCK_FAULTS, DRIFT, ONLY_VIRTUAL
 from splitbrain.actors.real.server import RealServer
 from splitbrain.actors.systems import SYSTEMS
@@ -7,26 +10,49 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.tolerance import faults_like, may_support
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.views.reference import glossary
-from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, settings_table, table
+from splitbrain.experiments.views.reference.markup import (
+    code_list,
+    fill_page,
+    link,
+    prose,
+    settings_table,
+    table,
+    types_table,
+)
+
+_SHARED_KEYS = {
+    "loss": ("nodes", "peers", "direction"),
+    "drop": ("sender", "to", "message", "nth"),
+    "rolling_restart": ("stop", "grace"),
+}
+"""A fault -> those of its keys that other faults have too. The page lists them once."""
 
 
 def faults_md() -> str:
     """Every fault with its settings and the fabrics and real servers that support it."""
     terms = sorted(glossary.faults(), key=lambda term: term.name)
-    rows = ((link(term.name), term.line, code_list(_fabrics_of(term.name)), _real_systems(term.name)) for term in terms)
-    parts = [table(("fault", "effect", "fabrics", "real servers"), rows)]
-    shared = [row for row in glossary.settings_rows(FAULTS["loss"]) if row.key in ("nodes", "peers", "direction")]
+    shared = [
+        row for fault, keys in _SHARED_KEYS.items() for row in glossary.settings_rows(FAULTS[fault]) if row.key in keys
+    ]
+    parts = [_support_table(term.name for term in terms)]
+    parts += ["### Types", types_table(row for term in terms for row in term.rows())]
     parts += ["### Shared keys", settings_table(shared)]
     for term in terms:
         keys = code_list(row.key for row in term.rows() if row in shared)
         needs = code_list(message.__name__ for message in FAULTS[term.name].asks)
-        notes = (
-            keys and f"It takes [{keys}](#shared-keys).",
-            needs and f"The system must handle the messages {needs}.",
-        )
+        notes = (keys and f"It takes [{keys}](#shared-keys).", needs and f"The system must handle {needs}.")
         parts += [f"## {term.name}", prose(term.paragraph), " ".join(filter(None, notes))]
         parts.append(settings_table(row for row in term.rows() if row not in shared))
     return fill_page("faults", faults=parts)
+
+
+def _support_table(faults: Iterable[str]) -> str:
+    """The faults, grouped by the fabrics and real servers that support them; the largest group first."""
+    groups: dict[tuple[str, str], list[str]] = defaultdict(list)
+    for fault in faults:
+        groups[code_list(_fabrics_of(fault)), _real_systems(fault)].append(link(fault))
+    by_size = sorted(groups.items(), key=lambda group: -len(group[1]))
+    return table(("faults", "fabrics", "real servers"), ((", ".join(links), *support) for support, links in by_size))
 
 
 def _real_systems(fault: str) -> str:
@@ -38,7 +64,7 @@ def _real_systems(fault: str) -> str:
     if supporting and only_virtual:
         return "with `clock: virtual`"
     if supporting and not needed.isdisjoint(CLOCK_FAULTS):
-        return "with `clock: virtual`, or with libfaketime, but not `etcd`"
+        return "with `clock: virtual`; all except `etcd` also with libfaketime"
     return "all" if len(supporting) == len(real) else code_list(supporting) or "none"
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 from textwrap import dedent
 
+from splitbrain.experiments.define.spec.setting_text import TYPES, type_name
 from splitbrain.experiments.views.reference.glossary import SettingRow
 
 DOCS = Path(__file__).resolve().parents[3] / "docs"
@@ -78,14 +79,20 @@ def _cell(text: str) -> str:
 
 
 def settings_table(rows: Iterable[SettingRow]) -> str:
-    """A table of settings; empty if there are none."""
-    return table(
-        ("key", "meaning", "allowed values", "default"),
-        (
-            (f"`{row.key}`", row.purpose, row.what, row.default if row.default == "required" else f"`{row.default}`")
-            for row in rows
-        ),
-    )
+    """A table of settings; empty if there are none. `types_table` defines the names of their types."""
+    return table(("key", "meaning", "type", "default"), map(_setting_cells, rows))
+
+
+def _setting_cells(row: SettingRow) -> tuple[str, ...]:
+    default = row.default if row.default == "required" else f"`{row.default}`"
+    return f"`{row.key}`", row.purpose, type_name(row.what).replace(" or ", ", "), default
+
+
+def types_table(rows: Iterable[SettingRow]) -> str:
+    """A table that defines the types of these settings."""
+    allowed = {row.what for row in rows}
+    used = ((name, text) for name, text in TYPES.items() if any(text in what for what in allowed))
+    return table(("type", "how to write it"), used)
 
 
 def code_list(names: Iterable[str]) -> str:

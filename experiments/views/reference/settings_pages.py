@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
+from splitbrain.actors.programs.program import ProgramSettings
 from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.real.server import RealSettings
@@ -10,7 +11,7 @@ from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.workload import Phase, Retry, Workload
 from splitbrain.experiments.views.reference import glossary
-from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, settings_table
+from splitbrain.experiments.views.reference.markup import code_list, fill_page, link, prose, settings_table, types_table
 
 SHARED: dict[str, type[Settings]] = {
     "Settings against overload": ProtectedSettings,
@@ -29,7 +30,9 @@ _LINKS: dict[type[Settings], str] = {
 
 def workload_settings_md() -> str:
     """The page of the workloads: the shared settings, then each workload with its own."""
+    workloads = list(glossary.workloads())
     parts = [
+        *_types(workloads),
         "## Settings of every workload",
         "A workload's own table repeats one of these only if its meaning or default differs.",
         settings_table(_rows(Workload)),
@@ -37,20 +40,34 @@ def workload_settings_md() -> str:
     for name, kind in (("retry", Retry), ("phases", Phase)):
         parts += [f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), settings_table(_rows(kind))]
     parts += ["## Settings of Maelstrom's workloads", settings_table(_rows(ProgramWorkload))]
-    return fill_page("appendix/workload-settings", workloads=[*parts, *_sections(glossary.workloads())])
+    return fill_page("appendix/workload-settings", workloads=[*parts, *_sections(workloads)])
 
 
 def system_settings_md() -> str:
     """The page of the systems: the shared settings, then each system with its own."""
-    with_mutants = code_list(term.name for term in glossary.systems() if "mutant" in (row.key for row in term.rows()))
+    systems = [_summarised(term) for term in glossary.systems()]
+    with_mutants = code_list(term.name for term in systems if "mutant" in (row.key for row in term.rows()))
     parts = [
-        "The key `mutant` runs a version with a known mistake, to see whether checkers find it. It takes "
-        "a name from `splitbrain list mutants`, or `path/to/file.py:ClassName`. "
-        f"These systems have it: {with_mutants}."
+        "The key `mutant` runs a version of the system with a known bug, to test whether the checkers find it. It "
+        "takes a name from `splitbrain list mutants`, or `path/to/file.py:ClassName`. "
+        f"These systems have it: {with_mutants}.",
+        *_types(systems),
     ]
     for title, kind in reversed(SHARED.items()):
         parts += [f"## {title}", settings_table(_rows(kind))]
-    return fill_page("appendix/system-settings", systems=[*parts, *_sections(glossary.systems())])
+    return fill_page("appendix/system-settings", systems=[*parts, *_sections(systems)])
+
+
+def _types(terms: Iterable[glossary.Term]) -> list[str]:
+    nested = glossary.settings_rows(Retry)
+    return ["## Types", types_table([*nested, *(row for term in terms for row in term.rows())])]
+
+
+def _summarised(system: glossary.Term) -> glossary.Term:
+    """Keep only the first paragraph of a system, unless it starts processes: then its text says what is executed."""
+    if issubclass(system.settings or Settings, RealSettings | ProgramSettings):
+        return system
+    return system._replace(paragraph=system.paragraph.partition("\n\n")[0])
 
 
 def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
@@ -68,7 +85,7 @@ def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
         tables[term.name] = rows
         yield from (f"## {term.name}", prose(term.paragraph))
         if links and kind is not RaftSettings:  # whose link leads to this section
-            yield f"It has {', and '.join(links)}."
+            yield f"It takes {', and '.join(links)}."
         yield settings_table(rows)
 
 

@@ -1,4 +1,4 @@
-"""Texts that must come back unchanged."""
+"""Send strings to a program, which must return them unchanged."""
 
 import random
 from collections.abc import Mapping

@@ -48,7 +48,7 @@ class Broadcast(GrowOnlySet, frozen=True):
     element_field: ClassVar = "message"
     elements_field: ClassVar = "messages"
 
-    topology: Shape = "grid"  # the neighbours that each server is given; tree is tree2
+    topology: Shape = "grid"  # the graph that gives each server its neighbours; tree means tree2
 
     def handshake(self, servers: list[str]) -> list[Body]:
         return [{"type": "topology", "topology": neighbours(self.topology, servers)}]

@@ -1,4 +1,4 @@
-"""Identifiers that must all differ."""
+"""Ask a program for identifiers, which must all differ."""
 
 import random
 from collections.abc import Mapping
