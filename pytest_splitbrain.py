@@ -27,7 +27,7 @@ SETTINGS = {
     "budget": ("TIME", "How long each hunt may search, such as 60s."),
     "shrink": ("N", "How many runs `hunt` may spend on shrinking a finding; default: 200."),
     "fabric": ("NAME", "Where `run` runs: sim or ray."),
-    "store": ("FOLDER", "The folder for runs and their pages; default: runs, in the root directory."),
+    "store": ("FOLDER", "The folder for runs and their reports; default: runs, in the root directory."),
 }
 """Each is the option --splitbrain-NAME and the ini key splitbrain_NAME, and applies unless a test passes its own."""
 COMMANDS = ("run", "hunt")

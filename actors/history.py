@@ -113,7 +113,7 @@ class Operation(msgspec.Struct, frozen=True, gc=False, kw_only=True):
     result: Value = None
     error: str | None = None
     ended_ns: int | None = None  # when the client gave up or learned the outcome, info included; None: never
-    server: NodeId | None = None  # that answered; None if none did, or the run did not record it
+    server: NodeId | None = None  # the server that responded; None if none did, or it was not recorded
 
 
 class Joiner:

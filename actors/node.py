@@ -255,8 +255,7 @@ class Actor:
 
     @classmethod
     def longest_wait_ns(cls, settings: Any) -> int:
-        """How long it may wait before it responds again, as for a lease. By default, its settings' longest duration.
-        """
+        """How long it may wait before it responds again, as for a lease. By default, its settings' longest duration."""
         return max(waits_ns(settings), default=0)
 
     @classmethod

@@ -42,9 +42,13 @@ class ServiceSettings(CallModel, frozen=True):
         ]
         for name in ("connections", "workers"):
             if (getattr(self, name) or 1) < 1 or getattr(self, name) == 0:
-                problems.append((name, "there must be 1 at least; leave it out for any number"))
+                problems.append((name, "it must be at least 1; leave it out for any number"))
         if self.queue is not None and (self.workers is None or self.queue < 0):
-            message = "it needs `workers`, or no request waits" if self.workers is None else "it can't be below 0"
+            message = (
+                "it needs `workers`; without them no request ever waits"
+                if self.workers is None
+                else "it can't be below 0"
+            )
             problems.append(("queue", message))
         return problems
 
@@ -100,7 +104,7 @@ class ServiceCaller(Caller):
         timeout_ns: int = 0,
     ) -> Promise:
         if not isinstance(key, str):
-            raise TypeError(f"a key is a text, not {key!r}")
+            raise TypeError(f"a key must be a string, not {key!r}")
         if service not in self.routes:
             self.find(service)
         call = self.idle.pop() if self.idle else self.new_call()

@@ -63,13 +63,13 @@ class Retry(Settings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = []
         if self.budget is not None and self.budget <= 0:
-            problems.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
+            problems.append(("budget", "it must be above 0; for no retries, write attempts: 1"))
         if not 1 <= self.attempts <= _MAX_ATTEMPTS:
-            problems.append(("attempts", f"there are from 1 to {_MAX_ATTEMPTS} attempts"))
+            problems.append(("attempts", f"it must be from 1 to {_MAX_ATTEMPTS}"))
         if self.after_ns <= 0:
             problems.append(("after_ns", "a wait must be above 0"))
         if not 1 <= self.backoff <= _MAX_BACKOFF:
-            problems.append(("backoff", f"a backoff lies between 1 and {_MAX_BACKOFF}"))
+            problems.append(("backoff", f"a backoff must be between 1 and {_MAX_BACKOFF}"))
         return problems
 
 
@@ -121,23 +121,23 @@ class Workload(ClientModel, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if not 1 <= self.clients <= MAX_CLIENTS:
-            problems.append(("clients", f"{self.clients:,} clients; there are from 1 to {MAX_CLIENTS:,}"))
+            problems.append(("clients", f"{self.clients:,} clients; the number must be from 1 to {MAX_CLIENTS:,}"))
         if self.rate is not None and self.rate <= 0:
             problems.append(("rate", "a rate must be above 0; leave it out for a closed loop"))
         if self.timeout_ns <= 0:
-            problems.append(("timeout_ns", "a time-out must be above 0"))
+            problems.append(("timeout_ns", "a timeout must be above 0"))
         if self.retry_pause_ns <= 0:
             problems.append(("retry_pause_ns", "a pause must be above 0"))
         if self.key_zipf is not None and not self._follows_key_zipf:
             problems.append(("key_zipf", "only built-in workloads that draw keys have this setting; leave it out"))
         elif not 0 <= (self.key_zipf or 0) <= MAX_ZIPF:
-            problems.append(("key_zipf", f"an exponent lies between 0 (uniform) and {MAX_ZIPF}; YCSB's is 0.99"))
+            problems.append(("key_zipf", f"the exponent must be between 0 (uniform) and {MAX_ZIPF}; YCSB's is 0.99"))
         if self.phases and self.rate is not None:
             problems.append(("rate", "the phases set the rate; leave this one out"))
         if self.phases and not any(phase.rate for phase in self.phases):
             problems.append(("phases", "the rate of some phase must be above 0"))
         if self.retry.attempts > 1 and self.retry.after_ns >= self.timeout_ns:
-            problems.append(("retry.after_ns", "it must be below the time-out, at which a client gives up"))
+            problems.append(("retry.after_ns", "it must be below the timeout, at which a client gives up"))
         return problems + [("preload", message) for message in _preload_problems(self)]
 
     @property

@@ -30,9 +30,10 @@ GAUGES: dict[str, Callable[[ClusterView], float]] = {
 }
 """The values that a condition can compare.
 
-`queue`: arrivals that wait for a free client; `open`: operations that are under way;
-`lag`: for how long the slowest server has lacked an entry that another committed. `Event.field` is the last value
-of that field of an event that any node emitted."""
+`queue`: arrivals that wait for a free client; `open`: operations that are under way; `lag`: how long the slowest server
+has lacked an entry that another server committed. `Event.field` is the last value of that field of an event that any
+node emitted.
+"""
 
 REQUIRED_EVENTS = {"term": "RoleChanged", "elections": "RoleChanged", "commit": "Committed", "lag": "Committed"}
 """Gauges that only some systems support, with the event that they need."""
@@ -133,7 +134,9 @@ def _watch(words: str, text: str) -> Watch:
     match = _COMPARISON.fullmatch(words)
     if match is None:
         phrases = ", ".join((*WATCHES, 'node logs "TEXT"'))
-        raise MalformedCondition(f"{text!r} is no condition; write one of {phrases}, each EVENT, or such as term > 5")
+        raise MalformedCondition(
+            f"{text!r} is not a condition; write one of {phrases}, each EVENT, or a comparison such as term > 5"
+        )
     name, comparison, number, unit = match.groups()
     gauge = _gauge(name)
     if unit not in UNITS_NS or (unit and name != "lag"):
@@ -231,24 +234,24 @@ WATCHES: dict[str, Watch] = {
 """
 
 CONDITIONS: dict[str, str] = {
-    "leader changes": "another server is elected than the last time",
-    "leader elected": "a server leads where none did before",
+    "leader changes": "a different server is elected than last time",
+    "leader elected": "a server becomes leader while there is none",
     "no leader": "the last leader is gone, and no other one is elected yet",
     "node stands": "a server becomes candidate",
     "node leads": "a server wins an election, even if it led before",
-    "node follows": "a server enters a term that another one began: most often it votes in it",
+    "node follows": "a server enters a term that another server began, usually by voting in it",
     "node crashes": "a server stops, whatever the reason",
     "node recovers": "a server is back after a crash",
     "each EVENT": "a server or a client emits an event of this kind, such as each MembersChanged",
     'node logs "TEXT"': "a real server prints a line with this text; /PATTERN/ in its place is a regular expression",
-    "term > 5": "the highest term so far; any of > >= < <= == != compares",
+    "term > 5": "the highest term so far; compare it with >, >=, <, <=, == or !=",
     "elections > 3": "leaders elected so far",
     "crashes > 2": "servers stopped so far",
     "commit > 100": "the highest index that a server knew to be committed",
-    "lag > 2s": "for how long the slowest server has lacked an entry that another committed",
+    "lag > 2s": "how long the slowest server has lacked an entry that another server committed",
     "open > 50": "operations that have begun and not ended",
     "queue > 1000": "arrivals that wait for a free client",
-    "failed > 10": "operations that ended without an answer of the state",
+    "failed > 10": "operations that ended without a valid response",
     "EVENT.FIELD > 100": "a field of the last event of this kind, such as Committed.index > 100",
 }
 """Condition -> its description for users. A condition fires when its state begins, or each time its event happens."""

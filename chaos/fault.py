@@ -127,7 +127,7 @@ class Fault(Settings, frozen=True):
 
     def lacks(self, system: type[Actor]) -> str | None:
         """Why a system doesn't support this fault, as a phrase that follows the system's name; None if it does."""
-        return None if set(self.asks) <= set(system.handlers) else "obeys no such request"
+        return None if set(self.asks) <= set(system.handlers) else "does not handle this fault's messages"
 
 
 Outage: TypeAlias = Literal["stop", "restart", "pause", "cut"]

@@ -23,11 +23,11 @@ TARGET_WORDS: dict[str, str] = {
     "hottest": "the server that has emitted most events so far: commits, changes of its log, and so on",
     "teller": "the server that emitted the event that a step with `when` waited for, such as the leader just elected",
     "follower": "one member that is not the leader, drawn at random, and never a spare or a server that has left; a "
-    "deposed leader that still believes that it leads only if there is no other",
-    "minority": "as many servers as can be missing from a majority, the first ones by name",
+    "deposed leader that still believes that it leads is drawn only if there is no other follower",
+    "minority": "the largest minority of the servers, the first ones by name",
     "majority": "the smallest majority of the servers, the first ones by name",
     "random": "one server, drawn at random",
-    "random minority": "as many servers as can be missing from a majority, drawn at random",
+    "random minority": "the largest minority of the servers, drawn at random",
     "random region": "all servers of one region, drawn at random; of one zone if they all share a region",
     "random majority": "the smallest majority of the servers, drawn at random",
 }

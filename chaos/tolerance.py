@@ -53,7 +53,7 @@ class Tolerance(NamedTuple):
         """Why a fault can't be injected; None if it can. Raises WrongReason, or what a user's method raises."""
         reason = self.system.why_unsupported(short_name(fault), self.settings)
         if not isinstance(reason, str | None):
-            remedy = "return the reason as a text, or None for a supported fault"
+            remedy = "return the reason as a string, or None for a supported fault"
             raise WrongReason(f"why_unsupported returns {reason!r}; {remedy}")
         if reason is None and self.system.supported_faults is None and _is_kind_of_crash(fault):
             reason = self.why_unsupported("crash")

@@ -205,7 +205,7 @@ class Fabric(Protocol):
 MAP_TASKS = "splitbrain.cluster.ray_fabric.tasks:map_tasks"
 RUNS_THAT_FIT = "splitbrain.cluster.ray_fabric.memory:runs_that_fit"
 RESERVE = "splitbrain.cluster.ray_fabric.reservation:reserve"
-WAITING_FOR_MACHINES = "waiting for machines that are in use or don't answer; see `ray status`"
+WAITING_FOR_MACHINES = "waiting for machines that are in use or don't respond; see `ray status`"
 
 
 def load_fabric(name: str) -> Fabric:

@@ -84,7 +84,7 @@ def load_module(place: str, what: str) -> ModuleType:
     """Load the file of `path/to/file.py:NAME`. Raises NoSuchClass, whose message may show `what` for the name."""
     path_text, _, name = place.rpartition(":")
     if not path_text.endswith(".py") or not name.isidentifier():
-        raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:{what}")
+        raise NoSuchClass(f"{place!r} does not name a class; write path/to/file.py:{what}")
     try:
         path = _path_of(path_text)
         text = _text_at(path)

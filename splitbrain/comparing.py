@@ -41,7 +41,7 @@ class Gate:
     ok: bool  # whether `splitbrain compare --fail-on` would exit with 0
     outcome: str  # "passed", "undecided" or "failed"
     reason: str
-    command: str  # for a shell: runs the sides again with more seeds, if too few leave it undecided; else empty
+    command: str  # for a shell: reruns the designs with more seeds, if there are too few to decide; else empty
 
     def __bool__(self) -> bool:
         return self.ok
@@ -199,7 +199,7 @@ def _side(given: object) -> sides.Runs | str:
     runs = [given] if isinstance(given, Run) else given
     if not isinstance(runs, Sequence) or not runs or not all(isinstance(run, Run) for run in runs):
         raise BadRequest(
-            f"a side is {given!r:.60}; pass each as an argument: a result of `run`, a Run, a list of runs, or a name"
+            f"can't compare {given!r:.60}; each argument must be a result of `run`, a Run, a list of runs, or a name"
         )
     return sides.Runs(runs[0].stored.origin.run, [run.stored for run in runs])
 

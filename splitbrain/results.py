@@ -22,14 +22,14 @@ if TYPE_CHECKING:
 
 
 class Harm(NamedTuple):
-    """One way in which some users of a run fared worse than without its faults. `str` gives its `text`."""
+    """One impact of a run's faults on its clients, such as errors or slow responses. `str` gives its `text`."""
 
-    text: str  # as the screens word it, such as "92% fail for 2.3 s (127)"
+    text: str  # as in the terminal output, such as "92% fail for 2.3 s (127)"
     kind: str  # "check", "lost", "doubled", "failed", "stale" or "slow"
-    users: tuple[tuple[str, str, str], ...]  # the region, workload and function of each group that it hit
-    share: float | None  # of their requests in `spans_ms`, from 0 to 1; for a closed loop's failures, of its time
-    length_ms: float | None  # of all spans together
-    spans_ms: tuple[tuple[float, float], ...]  # each beginning and end, since the start of the run
+    users: tuple[tuple[str, str, str], ...]  # (region, workload, function) of each affected client group
+    share: float | None  # the fraction of requests in `spans_ms`; for a closed loop's failures, of the time
+    length_ms: float | None  # the total length of the spans
+    spans_ms: tuple[tuple[float, float], ...]  # the start and end of each span, since the start of the run
     cause: str | None  # the `kind` of its cause in JSON, such as "no_leader"; None if none was recorded
     is_unknown: bool  # the run can't tell, as when its requests were too few
 

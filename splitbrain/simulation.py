@@ -270,7 +270,9 @@ class Simulation:
         """
         run = self._intact()
         if fault is not None and not (isinstance(fault, InjectedFault) and fault._simulation is self):
-            raise BadRequest(f"heal({fault!r}): that is no fault of this simulation; pass what `inject` has returned")
+            raise BadRequest(
+                f"heal({fault!r}): that is not a fault of this simulation; pass what `inject` has returned"
+            )
         with self._advancing():
             for injection in run.added():
                 if fault is None or injection == fault._injection:
@@ -427,7 +429,7 @@ class Simulation:
 
 def _time_ns(argument: str, text: object) -> int:
     if not isinstance(text, str):
-        raise BadRequest(f"{argument}: {text!r} is no time; write it as a text with its unit, such as '3s' or '250ns'")
+        raise BadRequest(f"{argument}: {text!r} is not a time; write a string with a unit, such as '3s' or '250ns'")
     try:
         return duration_ns(text)
     except ValueError as error:

@@ -116,7 +116,7 @@ def scenarios(
     if cluster is None:
         return runs_of(document)
     if not isinstance(cluster, st.SearchStrategy):
-        raise BadRequest(f"cluster={cluster!r} is no strategy; pass one such as clusters(min_nodes=3)")
+        raise BadRequest(f"cluster={cluster!r} is not a strategy; pass one such as clusters(min_nodes=3)")
     if document.get("services"):
         raise BadRequest("cluster= places the servers of one system, and services place their own; leave it out")
     return cluster.flatmap(lambda drawn: runs_of(document | {"cluster": drawn}))

@@ -72,7 +72,7 @@ class BullySettings(Settings, frozen=True):
         if self.heartbeat_ns <= 0:
             problems.append(("heartbeat_ns", "a heartbeat must be above 0"))
         if self.timeout_ns <= self.heartbeat_ns:
-            problems.append(("timeout_ns", "the time-out must be longer than the heartbeat"))
+            problems.append(("timeout_ns", "the timeout must be longer than the heartbeat"))
         return problems
 
 

@@ -42,7 +42,7 @@ class PostgresSettings(RealSettings, frozen=True, kw_only=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.failover_after_ns < MIN_FAILOVER_AFTER_NS:
-            problems.append(("failover_after_ns", "it must be 300ms at least, which is three heartbeats"))
+            problems.append(("failover_after_ns", "it must be at least 300ms, which is three heartbeats"))
         return problems
 
 

@@ -14,8 +14,7 @@ from splitbrain.actors.versions.vector import Dot
 
 
 class AddWinsSet(Dotted, frozen=True):
-    """A set in which an add wins over a concurrent remove. Each element has the dots of its adds that are not removed.
-    """
+    """A set in which an add wins over a concurrent remove. Each element has the dots of its remaining adds."""
 
     operations: ClassVar = ("add", "remove")
 

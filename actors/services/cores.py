@@ -69,4 +69,4 @@ class Cores:
 
 def problems_of(cores: int) -> list[tuple[str, str]]:
     """The errors of a setting `cores`, for `Settings.problems`."""
-    return [] if cores >= 1 else [("cores", "it needs one core at least")]
+    return [] if cores >= 1 else [("cores", "it needs at least one core")]

@@ -24,7 +24,7 @@ class HandlerSettings(ServiceSettings, frozen=True):
     work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:
-        problems = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        problems = [("at_once", "it must be at least 1")] if self.at_once < 1 else []
         return super().problems() + problems + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
 
 

@@ -21,9 +21,9 @@ class HeartbeatSettings(RowsSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.beat_every_ns < MS:
-            problems.append(("beat_every_ns", "it must be 1ms at least"))
+            problems.append(("beat_every_ns", "it must be at least 1ms"))
         if self.session_ns < 3 * self.beat_every_ns:
-            problems.append(("session_ns", "a single late message must not end it: at least three times `beat_every`"))
+            problems.append(("session_ns", "it must be at least 3 times `beat_every`, to survive one late message"))
         return problems
 
 

@@ -118,7 +118,7 @@ class LimitSettings(ProtectedSettings, frozen=True):
         if self.rate <= 0:
             problems.append(("rate", "a rate must be above 0"))
         if self.burst < 1:
-            problems.append(("burst", "one request at least must pass"))
+            problems.append(("burst", "at least one request must be allowed"))
         return problems
 
 

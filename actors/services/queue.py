@@ -47,7 +47,7 @@ class QueueSettings(RowsSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.most_receives < 1:
-            problems.append(("most_receives", "there must be 1 at least"))
+            problems.append(("most_receives", "it must be at least 1"))
         times = ("visibility_ns", "same_for_ns")
         return problems + [(name, "it must be above 0") for name in times if getattr(self, name) <= 0]
 

@@ -33,7 +33,7 @@ class RelationalSettings(ServiceSettings, frozen=True):
     slow_query_ns: DurationNs = 50 * MS  # time above which a query is logged
 
     def problems(self) -> list[tuple[str, str]]:
-        problems = [("rows_in_memory", "it needs room for one row at least")] if self.rows_in_memory < 1 else []
+        problems = [("rows_in_memory", "it needs room for at least one row")] if self.rows_in_memory < 1 else []
         return super().problems() + problems_of(self.cores) + problems
 
 

@@ -83,7 +83,7 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.raft.mutant is not None:
-            problems.append(("raft", "a mutant of Raft serves no other system; leave it out"))
+            problems.append(("raft", "Raft's mutants work only in the system raft; leave it out"))
         if self.raft.like_etcd is True:
             problems.append(("raft", "only the system raft has like_etcd; leave it out"))
         if self.raft.reads not in ("log", "stale") or self.raft.staleness_ns is not None:

@@ -77,7 +77,7 @@ class RowsSettings(ReplicatedSettings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
-        return problems + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
+        return problems + ([("client_expiry_ns", "it must be at least 1ms")] if self.client_expiry_ns < MS else [])
 
 
 class Name(NamedTuple):

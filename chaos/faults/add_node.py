@@ -13,8 +13,8 @@ from splitbrain.cluster.fault_description import BuiltInWording
 class AddNode(ClusterFault, kw_only=True, frozen=True):
     """Add `nodes` to the cluster. If the step has an end, they are removed again at that time.
 
-    The nodes must be spares: servers that are not members at the start. For example, four nodes with `system: {raft:
-    {voters: 3}}` leave n4 as a spare.
+    The nodes must be spares: servers that are not members at the start. For example, four nodes with
+    `system: {raft: {voters: 3}}` leave n4 as a spare.
 
     In `raft`, a new server first catches up as a learner, so an unreachable one never counts toward the quorum. With
     `join_as: voter`, and in `etcd`, it counts at once.

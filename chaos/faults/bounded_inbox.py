@@ -23,7 +23,7 @@ class BoundedInbox(NodeFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.messages >= 1 else [("messages", "at least 1 message must have room")]
+        return [] if self.messages >= 1 else [("messages", "the inbox must hold at least 1 message")]
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(inbox=self.messages, cpu_extra_ns=self.time_ns)

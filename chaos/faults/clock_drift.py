@@ -27,7 +27,7 @@ class ClockDrift(NodeFault, kw_only=True, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         if -1_000_000 < self.ppm <= _MAX_PPM:
             return []
-        return [("ppm", f"a clock runs forward, at eleven times its rate at most: from -999999 to {_MAX_PPM}")]
+        return [("ppm", f"a clock must run forward, at most 11 times too fast; write from -999999 to {_MAX_PPM}")]
 
     def impairments(self) -> NodeImpairments:
         return NodeImpairments(clock_ppm=self.ppm)

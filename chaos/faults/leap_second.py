@@ -30,7 +30,9 @@ class LeapSecond(Fault, frozen=True):
     over_ns: DurationNs = 10 * SECOND
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.over_ns > SECOND else [("over_ns", "a smear takes longer than the second that it inserts")]
+        return (
+            [] if self.over_ns > SECOND else [("over_ns", "a smear must take longer than the second that it inserts")]
+        )
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         nodes, heals = resolve(self.nodes), Heals()

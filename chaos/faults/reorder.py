@@ -10,8 +10,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class Reorder(LinkFault, kw_only=True, frozen=True):
-    """Delay a `share` of the messages from or to `nodes` by a random time up to `time`, so that others overtake them.
-    """
+    """Delay a `share` of the messages from or to `nodes` by a random time up to `time`, so others can overtake."""
 
     effects: ClassVar = ("delay",)
     loses_requests: ClassVar = False

@@ -12,8 +12,7 @@ from splitbrain.cluster.fault_description import BuiltInWording
 
 
 class ReplaceNode(ClusterFault, kw_only=True, frozen=True):
-    """Replace `nodes` with the same number of other servers, `by`. If the step has an end, the change is then undone.
-    """
+    """Replace `nodes` with the same number of other servers, `by`. The end of the step undoes the change."""
 
     # Among the nodes of its record, those that leave come first.
     wording: ClassVar = BuiltInWording(

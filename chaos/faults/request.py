@@ -31,7 +31,7 @@ class Request(Fault, kw_only=True, frozen=True):
         try:
             plain(self.value)
         except TypeError as error:
-            return [("value", f"{error}; use numbers, texts, and lists of these")]
+            return [("value", f"{error}; use numbers, strings, and lists of these")]
         return []
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:

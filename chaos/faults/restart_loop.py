@@ -26,7 +26,7 @@ class RestartLoop(Fault, frozen=True):
     down_ns: DurationNs = 200 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.up_ns + self.down_ns > 0 else [("up_ns", "a loop must take some time")]
+        return [] if self.up_ns + self.down_ns > 0 else [("up_ns", "up and down can't both be 0")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         nodes, heals = resolve(self.nodes), Heals()

@@ -12,7 +12,7 @@ class RetryStorm(LoadFault, kw_only=True, frozen=True):
     time_ns: DurationNs
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.time_ns > 0 else [("time_ns", "a retry must come some time after the last")]
+        return [] if self.time_ns > 0 else [("time_ns", "the time between two retries must be above 0")]
 
     def load(self) -> Load:
         return Load(retry_after_ns=self.time_ns)

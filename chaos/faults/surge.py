@@ -24,7 +24,7 @@ class Surge(LoadFault, kw_only=True, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         if 0 < self.factor <= _MAX_FACTOR:
             return []
-        return [("factor", f"a rate may grow up to {_MAX_FACTOR} times, and stays above 0")]
+        return [("factor", f"the factor must be above 0, and at most {_MAX_FACTOR}")]
 
     def load(self) -> Load:
         return Load(rate_factor=self.factor)

@@ -28,7 +28,7 @@ class SwizzleClog(Fault, frozen=True):
     time_ns: DurationNs = 200 * MS
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.time_ns > 0 else [("time_ns", "one cut must come some time after another")]
+        return [] if self.time_ns > 0 else [("time_ns", "the time between two cuts must be above 0")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         nodes, heals = resolve(self.nodes), Heals()

@@ -120,5 +120,5 @@ def mutant_class(system: str, mutant: str) -> type[Actor]:
         return MUTANTS[system][mutant]
     kind, correct = load_class(mutant), SYSTEMS[system]
     if not issubclass(kind, correct):
-        raise NoSuchClass(f"{mutant}: {kind.__name__} is no subclass of {public_name(correct)}")
+        raise NoSuchClass(f"{mutant}: {kind.__name__} is not a subclass of {public_name(correct)}")
     return kind

@@ -66,9 +66,9 @@ def read_capacity(path: str | os.PathLike[str]) -> Capacity:
             f"{path} can't be read: {error.strerror}; `splitbrain calibrate {path}` makes it"
         ) from error
     except (msgspec.MsgspecError, yaml.YAMLError, ValueError) as error:
-        raise CapacityError(f"{path} is no capacity profile: {error}; `splitbrain calibrate` makes one") from error
+        raise CapacityError(f"{path} is not a capacity profile: {error}; `splitbrain calibrate` makes one") from error
     except RecursionError as error:
-        raise CapacityError(f"{path} is no capacity profile: its values are nested too deeply") from error
+        raise CapacityError(f"{path} is not a capacity profile: its values are nested too deeply") from error
     if capacity.format > FORMAT:
         raise CapacityError(f"{path}: format {capacity.format} is newer than this splitbrain's ({FORMAT})")
     if wrong := ", ".join(_impossible(capacity)):

@@ -61,7 +61,7 @@ def why_unavailable() -> str | None:
     try:
         _exporting(library.read_bytes(), ())
     except OSError, struct.error, StopIteration, ValueError, IndexError:
-        return f"{library} is no readable 64-bit library; reinstall libfaketime"
+        return f"{library} is not a readable 64-bit library; reinstall libfaketime"
     return None
 
 

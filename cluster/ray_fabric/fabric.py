@@ -215,7 +215,7 @@ def _call(reference: Any) -> Any:
     try:
         return result_of(reference, scaled_by_load(CALL_TIMEOUT_S))
     except ray.exceptions.RayError as error:
-        raise FabricError(f"the coordinator of the run does not answer: {last_line(error)}") from error
+        raise FabricError(f"the coordinator of the run does not respond: {last_line(error)}") from error
 
 
 def _finish(coordinator: Any) -> tuple[Finish, str | None]:

@@ -104,7 +104,7 @@ class Wrong(Service):
     ("function", "message"),
     [
         ("name", "there is no service 'dbx'; there are n, db"),
-        ("key", "a key is a text, not 3"),
+        ("key", "a key must be a string, not 3"),
         ("value", "a dict can't be sent"),
         ("answer", "a Promise can't be sent; await it first"),
         ("pause", "sleep takes whole nanoseconds, and not 0.05"),

@@ -251,7 +251,7 @@ def plan_of(folder: Path, chaos: str, system: str = "raft", workload: str = "reg
 @pytest.mark.parametrize(
     ("system", "chaos", "said"),
     [
-        ("bully", "remove_node: {nodes: n2}", "bully obeys no such request; .*dynamo, .*raft, .* can"),
+        ("bully", "remove_node: {nodes: n2}", "bully does not handle this fault's messages; .*dynamo, .*raft, .* can"),
         ("bully", "upgrade: {nodes: n2, to: 2}", "bully has a single version; .*raft.* can"),
         ("raft", "upgrade: {nodes: n2, to: 3}", "raft has versions 1 to 2"),
         ("raft", "upgrade: {nodes: n2, to: 0}", "versions count from 1"),

@@ -44,5 +44,5 @@ def test_a_service_that_knows_no_such_command_is_named_when_the_file_is_read(wor
         "duration": "1s",
         "chaos": [{"at": "1s", "remove_node": {"nodes": word}}],
     }
-    with pytest.raises(InvalidFile, match=f"'{word}' belongs to ledger, which obeys no such request"):
+    with pytest.raises(InvalidFile, match=f"'{word}' belongs to ledger, which does not handle this fault's messages"):
         try_document(document)

@@ -156,7 +156,7 @@ MISTAKES = {
     "chaos: [{at: 1s, every: 2s, crash: {nodes: n1}}]": "here are at and every",
     "chaos: [{at: 1s}]": "name exactly one fault, or one of sequence, together, one_of, wait",
     "chaos: [{at: 1s, crash: {nodes: n1}, pause: {nodes: n1}}]": "here are crash and pause",
-    "chaos: [{when: moon is full, crash: {nodes: n1}}]": "is no condition",
+    "chaos: [{when: moon is full, crash: {nodes: n1}}]": "is not a condition",
     "chaos: [{after: first, crash: {nodes: n1}}]": "no step is called 'first'",
     "chaos: [{name: a, after: b, wait: 1s}, {name: b, after: a, wait: 1s}]": "steps wait for one another, b after a",
     "chaos: [{when: each Elected, crash: {nodes: n1}}]": "this waits for 'Elected', which raft never reports",
@@ -173,10 +173,10 @@ MISTAKES = {
     "chaos: [{at: 1s, together: [{crash: {nodes: random 9}}]}]": "can mean no server here",
     "chaos: [{random: {between: 0s}, crash: {nodes: n1}}]": "must be above 0",
     "chaos: [{at: 1s, max_affected: some, crash: {nodes: n1}}]": "is no limit",
-    "chaos: {steady_state: sun shines, steps: []}": "is no condition",
-    "chaos: {stop_when: [enough], steps: []}": "is no condition",
+    "chaos: {steady_state: sun shines, steps: []}": "is not a condition",
+    "chaos: {stop_when: [enough], steps: []}": "is not a condition",
     "chaos: [{at: 1s, fault: nowhere.py:X}]": "there is no file",
-    "chaos: [{at: 1s, clock_drift: {nodes: n1, ppm: -1000000}}]": "a clock runs forward",
+    "chaos: [{at: 1s, clock_drift: {nodes: n1, ppm: -1000000}}]": "a clock must run forward",
     "chaos: [{at: 1s, jiter: {nodes: n1}}]": "did you mean jitter",
 }
 

@@ -74,5 +74,5 @@ chaos: [{at: 1s, members: {voters: [n1, n2]}}]
 """
     path = tmp_path / "x.yaml"
     path.write_text(text)
-    with pytest.raises(InvalidFile, match=r"bully obeys no such request; .*raft, .* can"):
+    with pytest.raises(InvalidFile, match=r"bully does not handle this fault's messages; .*raft, .* can"):
         load_spec(path)

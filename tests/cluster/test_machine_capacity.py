@@ -52,7 +52,7 @@ def test_a_profile_comes_back_from_its_file(capacity: Capacity, tmp_path_factory
 
 @pytest.mark.parametrize(
     ("content", "told"),
-    [(None, "splitbrain calibrate"), ("cores: 2\n", "no capacity profile"), ("[", "no capacity profile")],
+    [(None, "splitbrain calibrate"), ("cores: 2\n", "not a capacity profile"), ("[", "not a capacity profile")],
 )
 def test_what_is_no_profile_is_named_with_the_remedy(content: str | None, told: str, tmp_path: Path) -> None:
     path = tmp_path / "machine.yaml"

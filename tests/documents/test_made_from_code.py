@@ -6,8 +6,10 @@ import click
 import pytest
 from markdown import markdown
 
+from splitbrain.actors.real.server import RealSettings
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.cli import COMMANDS, cli
+from splitbrain.experiments.define.spec.setting_text import TYPES, purposes
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.views.reference import api, glossary, markup
 from splitbrain.experiments.views.reference.concepts import CONCEPTS
@@ -72,6 +74,30 @@ def test_a_fault_and_the_shared_keys_that_it_names_have_exactly_the_rows_of_its_
         named = "".join(re.findall(r"\[(.*)\]\(#shared-keys\)", sections[term.name]))
         shown = rows_by_key(sections[term.name]) | {key: shared[key] for key in re.findall(r"\w+", named)}
         assert shown == rows_by_key(markup.settings_table(term.rows())), term.name
+
+
+@pytest.mark.parametrize("page", ["faults", "appendix/system-settings", "appendix/workload-settings"])
+def test_a_page_defines_each_type_that_its_settings_have(page, pages):
+    text = pages[f"reference/{page}.md"]
+    types = re.findall(r"^\| `\w+` \| .* \| (.*) \| (?:required|`.*`) \|$", text, re.M)
+    used = set(types) & set(TYPES)
+    assert "duration" in used
+    assert [name for name in used if f"\n| {name} | {TYPES[name]} |" not in text] == []
+    assert [name for name in types if "such as" in name] == []
+
+
+def test_a_docstring_below_a_field_describes_it_like_a_comment():
+    described = purposes(RealSettings)
+    assert described["restart_within_ns"].startswith("how long a server may take")
+    assert described["restart_within_ns"].endswith("without faults")
+    assert described["mtu"] == "the largest IP packet, in bytes"
+
+
+def test_the_api_shows_the_summary_of_a_docstring_and_the_attributes_that_it_lists(pages):
+    section = pages["reference/api.md"].partition("#### `NodeState`")[2].partition("####")[0]
+    assert "A node as it was when it was inspected." in section
+    assert "They are copies" not in section
+    assert "incarnation:" in section
 
 
 def rows_by_key(text):

@@ -53,7 +53,7 @@ class PendingScan(msgspec.Struct):
 
 
 class Dynamo(Drain, TimeLimited):
-    """One server of the system `dynamo`.""""
+    """One server of the system `dynamo`."""
 
     client_choice = "nearest"
     client_type = ContextClient

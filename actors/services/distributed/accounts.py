@@ -36,7 +36,7 @@ class AccountsSettings(RowsSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.ask_after_ns < MS:
-            problems.append(("ask_after_ns", "it must be 1ms at least"))
+            problems.append(("ask_after_ns", "it must be at least 1ms"))
         return problems
 
 

@@ -36,7 +36,7 @@ class OutboxSettings(RowsSettings, frozen=True):
     poll_ns: DurationNs = 100 * MS  # how often the polling relay polls
 
     def problems(self) -> list[tuple[str, str]]:
-        return super().problems() + ([("poll_ns", "it must be 1ms at least")] if self.poll_ns < MS else [])
+        return super().problems() + ([("poll_ns", "it must be at least 1ms")] if self.poll_ns < MS else [])
 
 
 class Outbox(RowsService):

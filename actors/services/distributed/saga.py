@@ -28,7 +28,7 @@ class SagaSettings(RowsSettings, frozen=True):
     tries: int = 3  # how often a step is tried before the saga is compensated
 
     def problems(self) -> list[tuple[str, str]]:
-        return super().problems() + ([("tries", "there must be 1 at least")] if self.tries < 1 else [])
+        return super().problems() + ([("tries", "it must be at least 1")] if self.tries < 1 else [])
 
 
 class Saga(RowsService):

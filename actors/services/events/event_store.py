@@ -71,7 +71,7 @@ class EventStoreSettings(ReplicatedSettings, frozen=True):
     mutant: MutantName | None = None
 
     def problems(self) -> list[tuple[str, str]]:
-        return super().problems() + ([("page", "it must be 1 at least")] if self.page < 1 else [])
+        return super().problems() + ([("page", "it must be at least 1")] if self.page < 1 else [])
 
 
 class EventStore(ReplicatedService):

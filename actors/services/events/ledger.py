@@ -28,7 +28,7 @@ class LedgerSettings(ServiceSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.snapshot_every is not None and self.snapshot_every < 1:
-            problems.append(("snapshot_every", "after 1 event at least; none: never"))
+            problems.append(("snapshot_every", "it must be at least 1; write none for no snapshots"))
         if not 1 <= self.form <= FORMS.latest:
             problems.append(("form", f"events have the forms 1 to {FORMS.latest}"))
         return problems

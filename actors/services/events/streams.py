@@ -36,7 +36,7 @@ class OtherVersion(Refused):
 
 
 class Streams:
-    """A service's client for the streams of one event store.""""
+    """A service's client for the streams of one event store."""
 
     def __init__(self, service: Service, store: str, forms: Upcasters | None = None, *, writes: int = 0) -> None:
         """Create a client of the event store `store`.

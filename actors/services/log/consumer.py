@@ -52,13 +52,11 @@ class GroupSettings(Settings, frozen=True):
     )
 
     def problems(self) -> list[tuple[str, str]]:
-        problems = [
-            (name, "there must be 1 at least") for name in ("poll_records", "faster") if getattr(self, name) < 1
-        ]
+        problems = [(name, "it must be at least 1") for name in ("poll_records", "faster") if getattr(self, name) < 1]
         if self.heartbeat_ns < self.faster * MS:
-            problems.append(("heartbeat_ns", "divided by `faster` it must be 1ms at least"))
+            problems.append(("heartbeat_ns", "divided by `faster` it must be at least 1ms"))
         if self.session_ns < 3 * self.heartbeat_ns:
-            problems.append(("session_ns", "a single late message must not end it: at least three heartbeats"))
+            problems.append(("session_ns", "it must be at least three heartbeats, to survive one late message"))
         if self.poll_interval_ns <= 0:
             problems.append(("poll_interval_ns", "it must be above 0"))
         return problems

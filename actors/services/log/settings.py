@@ -41,18 +41,16 @@ class BrokerSettings(ServiceSettings, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
-        problems += [
-            (name, "there must be 1 at least") for name in ("partitions", "replicas") if getattr(self, name) < 1
-        ]
+        problems += [(name, "it must be at least 1") for name in ("partitions", "replicas") if getattr(self, name) < 1]
         names = ("lag_ns", "fetch_every_ns", "producer_expiry_ns", "retention_ns")
         times = {name: getattr(self, name) for name in names}
         problems += [
-            (name, "it must be 1ms at least") for name, time in times.items() if time is not None and time < MS
+            (name, "it must be at least 1ms") for name, time in times.items() if time is not None and time < MS
         ]
-        problems += [("retention_size", "it must be 1B at least")] if self.retention_size == 0 else []
+        problems += [("retention_size", "it must be at least 1B")] if self.retention_size == 0 else []
         problems += [("tombstones_ns", "a time from 0 on")] if self.tombstones_ns < 0 else []
         if self.sync_every_ns and self.sync_every_ns < MS:
-            problems.append(("sync_every_ns", "it must be 1ms at least, or 0 to sync each write"))
+            problems.append(("sync_every_ns", "it must be at least 1ms, or 0 to sync each write"))
         if not 1 <= self.min_in_sync <= max(1, self.replicas):
             problems.append(("min_in_sync", f"from 1 to {self.replicas}, the number of replicas"))
         return problems

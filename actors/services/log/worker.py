@@ -44,7 +44,7 @@ class WorkerSettings(ServiceSettings, frozen=True):
         problems = [(f"group.{field}", why) for field, why in self.group.problems()]
         times = ("work_ns", "commit_every_ns")
         problems += [(name, "a time from 0 on") for name in times if getattr(self, name) < 0]
-        problems += [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        problems += [("at_once", "it must be at least 1")] if self.at_once < 1 else []
         return super().problems() + problems
 
 

@@ -40,7 +40,9 @@ class ProtectedSettings(ServiceSettings, frozen=True):
         if self.workers is None:
             waiting = {"order": self.order != "first-in", "codel": self.codel != "none"}
             problems += [
-                (name, "it needs `workers`, or no request waits") for name, is_set in waiting.items() if is_set
+                (name, "it needs `workers`; without them no request ever waits")
+                for name, is_set in waiting.items()
+                if is_set
             ]
         return problems
 

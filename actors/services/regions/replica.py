@@ -52,7 +52,9 @@ class ReplicaSettings(ServiceSettings, frozen=True):
         if self.push_every_ns < 0:
             problems.append(("push_every_ns", "it can't be below 0"))
         if self.ask_every_ns < 10 * MS:
-            problems.append(("ask_every_ns", "it must be 10 ms at least: it only fetches changes that were lost"))
+            problems.append(
+                ("ask_every_ns", "it must be at least 10ms, because it only fetches changes that were lost")
+            )
         if self.batch < 1:
             problems.append(("batch", "at least 1 is needed"))
         return problems

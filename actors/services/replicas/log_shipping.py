@@ -56,7 +56,7 @@ class LogShippingSettings(ServiceSettings, frozen=True):
     )
 
     def problems(self) -> list[tuple[str, str]]:
-        short = [("resend_ns", "it must be 1ms at least")] if self.resend_ns < MS else []
+        short = [("resend_ns", "it must be at least 1ms")] if self.resend_ns < MS else []
         return super().problems() + short
 
     @property

@@ -64,7 +64,7 @@ class TransactionWorkload(Workload, frozen=True):
         if self.read_at == "near" and not self.known_before:
             problems.append(("read_at", "only transactions whose steps are known before go to near servers"))
         if not 1 <= self.tries <= _MAX_TRIES:
-            problems.append(("tries", f"there are from 1 to {_MAX_TRIES:,} tries"))
+            problems.append(("tries", f"it must be from 1 to {_MAX_TRIES:,}"))
         if self.try_again_ns < 0:
             problems.append(("try_again_ns", "a pause can't be below 0"))
         return problems

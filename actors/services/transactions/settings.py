@@ -17,7 +17,7 @@ class TransactionSettings(ReplicatedSettings, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.idle_ns < MS:
-            problems.append(("idle_ns", "it must be 1ms at least"))
+            problems.append(("idle_ns", "it must be at least 1ms"))
         if self.checkpoint_every < 1:
-            problems.append(("checkpoint_every", "there must be 1 commit at least"))
+            problems.append(("checkpoint_every", "it must be at least 1 commit"))
         return problems

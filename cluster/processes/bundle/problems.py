@@ -66,7 +66,7 @@ def _why_no_bundle(image: str) -> str:
     if os.path.isdir(image) and not os.access(image, os.R_OK | os.X_OK):
         return f"the bundle {image} can't be read; unpack the image as the user who runs splitbrain"
     if os.path.isdir(image):
-        return f"{image} is no bundle; `image` names the folder that `umoci unpack --rootless` has made"
+        return f"{image} is not a bundle; `image` names the folder that `umoci unpack --rootless` has made"
     if ARCHIVE_SUFFIXES.search(image) or not IMAGE_NAME.fullmatch(image):
         return f"there is no bundle {image}; each machine needs the folder from `umoci unpack --rootless` at this path"
     source = "docker://" + image.removeprefix("docker://")

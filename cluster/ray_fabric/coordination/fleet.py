@@ -144,7 +144,7 @@ class Fleet:
             slot.offset = offset_of(self._keys, clock)
         except zmq.Again:
             raise FabricError(
-                f"host {slot.title} does not answer at {clock}: machines of a cluster must let TCP pass between them, "
+                f"host {slot.title} does not respond at {clock}: the cluster's machines must allow TCP between them, "
                 "at all ports above 1024"
             ) from None
         self.lookout.attend(slot.name, clock, slot.offset)

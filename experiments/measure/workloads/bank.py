@@ -59,6 +59,6 @@ class Bank(TransactionWorkload, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if not 2 <= self.accounts <= _MAX_ACCOUNTS:
-            problems.append(("accounts", f"there are from 2 to {_MAX_ACCOUNTS:,} accounts"))
+            problems.append(("accounts", f"it must be from 2 to {_MAX_ACCOUNTS:,}"))
         amounts = {"balance": self.balance, "largest": self.largest}
-        return problems + [(field, "it must be 1 at least") for field, amount in amounts.items() if amount < 1]
+        return problems + [(field, "it must be at least 1") for field, amount in amounts.items() if amount < 1]

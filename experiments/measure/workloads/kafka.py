@@ -19,7 +19,7 @@ class Kafka(Workload, frozen=True):
     _follows_key_zipf: ClassVar = True
 
     partitions: int = 6  # the partitions that it sends to; the log must have as many
-    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # maximum steps in a transaction
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # the maximum steps in a transaction
     sends: Share = 0.5  # the percentage of steps that send; the others poll
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
@@ -33,7 +33,7 @@ class Kafka(Workload, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
-        problems += [("partitions", "there must be 1 at least")] if self.partitions < 1 else []
+        problems += [("partitions", "it must be at least 1")] if self.partitions < 1 else []
         return problems + (
             [("longest", f"from 1 to {_MAX_STEPS} steps")] if not 1 <= self.longest <= _MAX_STEPS else []
         )

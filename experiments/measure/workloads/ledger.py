@@ -39,7 +39,7 @@ class Ledger(Workload, frozen=True):
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
-        problems += [(name, "it must be 1 at least") for name in ("accounts", "most") if getattr(self, name) < 1]
+        problems += [(name, "it must be at least 1") for name in ("accounts", "most") if getattr(self, name) < 1]
         if self.ago_ns <= 0:
             problems.append(("ago_ns", "it must be above 0"))
         if unknown := [name for name in self.mix if name not in self.functions]:

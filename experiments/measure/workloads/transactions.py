@@ -25,7 +25,7 @@ class _RandomTransactions(TransactionWorkload, frozen=True):
 
     keys: int = 8  # how many keys are in use at a time
     writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
-    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # maximum steps in a transaction
+    longest: Annotated[int, Most(_MAX_STEPS)] = 4  # the maximum steps in a transaction
     writes: Share = 0.5  # the percentage of steps that write
 
     def plan(self, draws: random.Random) -> Value:

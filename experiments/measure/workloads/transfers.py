@@ -50,7 +50,7 @@ class Transfers(SettlingWorkload, frozen=True):
         if self.customers < 1:
             problems.append(("customers", "at least 1 is needed"))
         if len(set(self.places)) < max(2, len(self.places)):
-            problems.append(("places", "name 2 services at least, each once"))
+            problems.append(("places", "name at least 2 services, each once"))
         if self.most < 1:
-            problems.append(("most", "it must be 1 at least"))
+            problems.append(("most", "it must be at least 1"))
         return problems

@@ -181,7 +181,8 @@ def api_md() -> str:
     """The page of all modules, which for `splitbrain.nodes` has only its docstring and a link."""
     parts = []
     for module in MODULES:
-        parts += [f"## `{module}`\n", prose(import_module(module).__doc__ or "")]
+        doc = (import_module(module).__doc__ or "").replace("\nfrom splitbrain", "\n    from splitbrain")  # as code
+        parts += [f"## `{module}`\n", prose(doc)]
         if module == _NODES:
             parts.append(f"The appendix lists [its names]({_NODES_PAGE}): {_topic_links(module, _NODES_PAGE)}.")
         else:

@@ -133,4 +133,4 @@ def test_what_makes_no_sense_is_refused(function, key, value):
 
 def test_a_store_looks_for_idle_transactions_a_thousand_times_a_second_at_most():
     assert TransactionSettings(idle_ns=MS).problems() == []
-    assert TransactionSettings(idle_ns=MS - 1).problems() == [("idle_ns", "it must be 1ms at least")]
+    assert TransactionSettings(idle_ns=MS - 1).problems() == [("idle_ns", "it must be at least 1ms")]
