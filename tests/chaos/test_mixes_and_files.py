@@ -146,7 +146,7 @@ def test_a_place_without_a_fault_says_what_is_wrong(tmp_path, place):
     own, bad = tmp_path / "hiccup.py", tmp_path / "bad.py"
     own.write_text(OWN)
     bad.write_text("1 / 0")
-    with pytest.raises(NoSuchClass, match=r"no file|no place|no class|can't be loaded"):
+    with pytest.raises(NoSuchClass, match=r"no file|does not name a class|no class|can't be loaded"):
         load(place.format(own=own, bad=bad))
 
 
