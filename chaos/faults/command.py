@@ -29,7 +29,7 @@ class Command(Fault, kw_only=True, frozen=True):
     timeout_ns: DurationNs = 30 * SECOND  # each command is killed after this time
     may_stop: Literal["all", "nodes", "nobody"] = "nodes"  # the servers that the command may stop or remove
     stop_within_ns: DurationNs = 3 * SECOND
-    """For this long after each command, those servers may exit with an error; later only cleanly."""
+    """How long after each command those servers may exit with an error; later they may only exit cleanly."""
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [(key, "it has a NUL character") for key in ("run", "at_heal") if "\0" in getattr(self, key)]
