@@ -29,12 +29,12 @@ ATOMS = frozenset((int, str, type(None), float, bool))
 class ServiceSettings(CallModel, frozen=True):
     """The settings that every service has."""
 
-    timeout_ns: DurationNs = SECOND  # how long its calls wait for an answer, unless a call says otherwise
-    retry: Retry = Retry()  # how often, and when, it repeats a call that gets no answer
+    timeout_ns: DurationNs = SECOND  # how long its calls wait for a response, unless a call has its own timeout
+    retry: Retry = Retry()  # how often, and when, it repeats a call that gets no response
     retry_pause_ns: DurationNs = 50 * MS  # the pause before a call is sent again when no server knew the leader
-    connections: int | None = None  # calls that a server may have open at each service; others wait for one to end
+    connections: int | None = None  # the maximum open calls from one server to each service; further calls wait
     workers: int | None = None  # requests processed at once; unlimited if left out
-    queue: int | None = None  # requests that may wait for a worker; one more is refused
+    queue: int | None = None  # how many requests may wait for a worker; further ones are refused
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -42,9 +42,13 @@ class ServiceSettings(CallModel, frozen=True):
         ]
         for name in ("connections", "workers"):
             if (getattr(self, name) or 1) < 1 or getattr(self, name) == 0:
-                problems.append((name, "there must be 1 at least; leave it out for any number"))
+                problems.append((name, "it must be at least 1; leave it out for any number"))
         if self.queue is not None and (self.workers is None or self.queue < 0):
-            message = "it needs `workers`, or no request waits" if self.workers is None else "it can't be below 0"
+            message = (
+                "it needs `workers`; without them no request ever waits"
+                if self.workers is None
+                else "it can't be below 0"
+            )
             problems.append(("queue", message))
         return problems
 
@@ -100,7 +104,7 @@ class ServiceCaller(Caller):
         timeout_ns: int = 0,
     ) -> Promise:
         if not isinstance(key, str):
-            raise TypeError(f"a key is a text, not {key!r}")
+            raise TypeError(f"a key must be a string, not {key!r}")
         if service not in self.routes:
             self.find(service)
         call = self.idle.pop() if self.idle else self.new_call()

@@ -32,7 +32,7 @@ class PreloadFunctions(NamedTuple):
 
 
 class Phase(Settings, frozen=True):
-    """A period of a workload with a constant rate. At 0/s it sends nothing."""
+    """A phase in which a workload has a constant rate. At 0/s, the clients send nothing."""
 
     for_ns: DurationNs
     rate: Rate
@@ -47,28 +47,29 @@ class Phase(Settings, frozen=True):
 
 
 class Retry(Settings, frozen=True):
-    """When a client sends an operation again before it gives up.
+    """How often and when a client resends an operation before it gives up.
 
     The command keeps its process and serial, so a server can detect the copy. A `Service` runs its function again,
     unless that is in `at_most_once`.
     """
 
     attempts: Annotated[int, Most(_MAX_ATTEMPTS)] = 1  # the attempts in total; 1: no retry
-    after_ns: DurationNs = 500 * MS  # how long to wait for an answer before the next attempt
+    after_ns: DurationNs = 500 * MS  # how long to wait for a response before the next attempt
     backoff: Annotated[float, Most(_MAX_BACKOFF)] = 2.0  # each wait is this many times the one before
-    jitter: Share = 0.0  # each wait is longer by a random part of itself, up to this share
-    budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
+    jitter: Share = 0.0  # each wait is lengthened by a random percentage, up to this one
+    budget: Share | None = None
+    """A client starts with 10 retries, and earns this fraction of one per success; none: no limit."""
 
     def problems(self) -> list[tuple[str, str]]:
         problems = []
         if self.budget is not None and self.budget <= 0:
-            problems.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
+            problems.append(("budget", "it must be above 0; for no retries, write attempts: 1"))
         if not 1 <= self.attempts <= _MAX_ATTEMPTS:
-            problems.append(("attempts", f"there are from 1 to {_MAX_ATTEMPTS} attempts"))
+            problems.append(("attempts", f"it must be from 1 to {_MAX_ATTEMPTS}"))
         if self.after_ns <= 0:
             problems.append(("after_ns", "a wait must be above 0"))
         if not 1 <= self.backoff <= _MAX_BACKOFF:
-            problems.append(("backoff", f"a backoff lies between 1 and {_MAX_BACKOFF}"))
+            problems.append(("backoff", f"a backoff must be between 1 and {_MAX_BACKOFF}"))
         return problems
 
 
@@ -82,13 +83,17 @@ class Workload(ClientModel, frozen=True):
     _follows_key_zipf: ClassVar[bool] = False
     _preload_functions: ClassVar[PreloadFunctions | None] = None  # None: it can't preload keys
 
-    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in all regions; if unset, a rate gets all it needs
-    rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 10
+    """Client processes in all regions together; if unset, as many as `rate` needs."""
+    rate: Rate | None = None
+    """Operations per second, in total; if unset, each client waits for its last response (a closed loop)."""
     timeout_ns: DurationNs = 2 * SECOND
     retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known
-    read_at: Literal["leader", "near"] = "leader"  # the receiver of reads; if unset, near where followers may answer
+    read_at: Literal["leader", "near"] = "leader"
+    """Where reads are sent; if unset, near for systems whose followers may serve reads."""
     retry: Retry = Retry()
-    phases: tuple[Phase, ...] = ()  # rates over time, 0/s too, in place of rate; the last one stays
+    phases: tuple[Phase, ...] = ()
+    """Rates over time, instead of `rate`; 0/s is allowed, and the last rate lasts until the end."""
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """Choose the next operation. `unique` is an integer unique in this run; `seen` is the last result by key."""
@@ -116,23 +121,23 @@ class Workload(ClientModel, frozen=True):
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if not 1 <= self.clients <= MAX_CLIENTS:
-            problems.append(("clients", f"{self.clients:,} clients; there are from 1 to {MAX_CLIENTS:,}"))
+            problems.append(("clients", f"{self.clients:,} clients; the number must be from 1 to {MAX_CLIENTS:,}"))
         if self.rate is not None and self.rate <= 0:
             problems.append(("rate", "a rate must be above 0; leave it out for a closed loop"))
         if self.timeout_ns <= 0:
-            problems.append(("timeout_ns", "a time-out must be above 0"))
+            problems.append(("timeout_ns", "a timeout must be above 0"))
         if self.retry_pause_ns <= 0:
             problems.append(("retry_pause_ns", "a pause must be above 0"))
         if self.key_zipf is not None and not self._follows_key_zipf:
             problems.append(("key_zipf", "only built-in workloads that draw keys have this setting; leave it out"))
         elif not 0 <= (self.key_zipf or 0) <= MAX_ZIPF:
-            problems.append(("key_zipf", f"an exponent lies between 0 (uniform) and {MAX_ZIPF}; YCSB's is 0.99"))
+            problems.append(("key_zipf", f"the exponent must be between 0 (uniform) and {MAX_ZIPF}; YCSB's is 0.99"))
         if self.phases and self.rate is not None:
             problems.append(("rate", "the phases set the rate; leave this one out"))
         if self.phases and not any(phase.rate for phase in self.phases):
             problems.append(("phases", "the rate of some phase must be above 0"))
         if self.retry.attempts > 1 and self.retry.after_ns >= self.timeout_ns:
-            problems.append(("retry.after_ns", "it must be below the time-out, at which a client gives up"))
+            problems.append(("retry.after_ns", "it must be below the timeout, at which a client gives up"))
         return problems + [("preload", message) for message in _preload_problems(self)]
 
     @property

@@ -20,11 +20,11 @@ class HandlerSettings(ServiceSettings, frozen=True):
 
     queue_name: str = "queue"  # the service that they take messages from
     to: str = "inbox"  # the service that processes a message, and recognises a duplicate by its number
-    at_once: int = 10  # messages that each takes at a time
+    at_once: int = 10  # how many messages each server receives at a time
     work_ns: DurationNs = 0  # the time that each message takes
 
     def problems(self) -> list[tuple[str, str]]:
-        problems = [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        problems = [("at_once", "it must be at least 1")] if self.at_once < 1 else []
         return super().problems() + problems + ([("work_ns", "it can't be below 0")] if self.work_ns < 0 else [])
 
 

@@ -70,14 +70,14 @@ class Rows(Records):
 class RowsSettings(ReplicatedSettings, frozen=True):
     """The settings of every service that keeps rows."""
 
-    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that is idle for so long is forgotten
+    client_expiry_ns: DurationNs = 600 * SECOND  # a client process that is idle for this long is forgotten
     mutant: MutantName | None = None
 
     _not_waits = ("client_expiry_ns",)
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
-        return problems + ([("client_expiry_ns", "it must be 1ms at least")] if self.client_expiry_ns < MS else [])
+        return problems + ([("client_expiry_ns", "it must be at least 1ms")] if self.client_expiry_ns < MS else [])
 
 
 class Name(NamedTuple):

@@ -14,9 +14,9 @@ MILLION = 1_000_000
 
 
 class LeapSecond(Fault, frozen=True):
-    """Insert a second into the clocks of `nodes`: by a `step` back, or by a `smear` over `over`.
+    """Insert a leap second into the clocks of `nodes`, either as one step back or as a gradual smear.
 
-    A smear slows both clocks; real ones take a day, at 11.6 ppm.
+    A smear slows both the wall clock and the monotonic clock. In production, a smear takes a day, at 11.6 ppm.
     """
 
     effects: ClassVar = ()
@@ -30,7 +30,9 @@ class LeapSecond(Fault, frozen=True):
     over_ns: DurationNs = 10 * SECOND
 
     def problems(self) -> list[tuple[str, str]]:
-        return [] if self.over_ns > SECOND else [("over_ns", "a smear takes longer than the second that it inserts")]
+        return (
+            [] if self.over_ns > SECOND else [("over_ns", "a smear must take longer than the second that it inserts")]
+        )
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         nodes, heals = resolve(self.nodes), Heals()

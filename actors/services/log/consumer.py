@@ -40,7 +40,7 @@ class GroupSettings(Settings, frozen=True):
     session_ns: DurationNs = 10 * SECOND  # a member that is silent for this long is evicted
     poll_interval_ns: DurationNs = 300 * SECOND  # a member that does not poll for this long leaves the group
     poll_records: int = 500  # the most records that one poll returns
-    faster: int = 1  # these times are divided by it
+    faster: int = 1  # divides the heartbeat, session and poll intervals
     eager: bool = False  # whether all members give up all partitions whenever one joins or leaves
     static: bool = False  # whether a member that restarts within its session keeps its partitions
     reset: Literal["earliest", "latest"] = "earliest"  # where to start, also if the next record was removed
@@ -52,13 +52,11 @@ class GroupSettings(Settings, frozen=True):
     )
 
     def problems(self) -> list[tuple[str, str]]:
-        problems = [
-            (name, "there must be 1 at least") for name in ("poll_records", "faster") if getattr(self, name) < 1
-        ]
+        problems = [(name, "it must be at least 1") for name in ("poll_records", "faster") if getattr(self, name) < 1]
         if self.heartbeat_ns < self.faster * MS:
-            problems.append(("heartbeat_ns", "divided by `faster` it must be 1ms at least"))
+            problems.append(("heartbeat_ns", "divided by `faster` it must be at least 1ms"))
         if self.session_ns < 3 * self.heartbeat_ns:
-            problems.append(("session_ns", "a single late message must not end it: at least three heartbeats"))
+            problems.append(("session_ns", "it must be at least three heartbeats, to survive one late message"))
         if self.poll_interval_ns <= 0:
             problems.append(("poll_interval_ns", "it must be above 0"))
         return problems

@@ -34,9 +34,9 @@ class WorkerSettings(ServiceSettings, frozen=True):
     commit: Literal["before", "after", "together"] = "after"  # when to commit, relative to the work on a record
     commit_every_ns: DurationNs = 0  # with after, the time between two commits; Kafka's clients use 5 s
     named_by: Literal["request", "place"] = "request"  # the name by which duplicates of a record are detected
-    looks_first: bool = False  # whether it first checks if a record was processed: two steps, not one
+    looks_first: bool = False  # whether it checks for a duplicate in a separate step before it processes a record
     work_ns: DurationNs = 0  # the time that each record takes
-    at_once: int = 1  # records that are done together, in the time of one
+    at_once: int = 1  # how many records are processed together, in the time that one takes
     to: str = "inbox"  # the service that processes the records; with `together` a log
     mutant: MutantName | None = None
 
@@ -44,7 +44,7 @@ class WorkerSettings(ServiceSettings, frozen=True):
         problems = [(f"group.{field}", why) for field, why in self.group.problems()]
         times = ("work_ns", "commit_every_ns")
         problems += [(name, "a time from 0 on") for name in times if getattr(self, name) < 0]
-        problems += [("at_once", "there must be 1 at least")] if self.at_once < 1 else []
+        problems += [("at_once", "it must be at least 1")] if self.at_once < 1 else []
         return super().problems() + problems
 
 

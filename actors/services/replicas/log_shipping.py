@@ -42,8 +42,8 @@ class LogShippingSettings(ServiceSettings, frozen=True):
     """The settings of a database with standbys."""
 
     confirm: Literal["none", "majority", "all"] = "none"  # the servers besides the primary that must save a write first
-    reads: Literal["primary", "any"] = "primary"  # the servers that answer reads; standbys lag behind
-    resend_ns: DurationNs = 500 * MS  # what a standby has not confirmed by then is shipped again
+    reads: Literal["primary", "any"] = "primary"  # the servers that serve reads; standbys lag behind
+    resend_ns: DurationNs = 500 * MS  # entries that a standby has not confirmed after this time are sent again
     monitor: str = "monitor"  # the service that promotes standbys
     mutant: MutantName | None = None
     first_leader: str | None = None  # the server or region of the first primary; later promotions ignore it
@@ -56,7 +56,7 @@ class LogShippingSettings(ServiceSettings, frozen=True):
     )
 
     def problems(self) -> list[tuple[str, str]]:
-        short = [("resend_ns", "it must be 1ms at least")] if self.resend_ns < MS else []
+        short = [("resend_ns", "it must be at least 1ms")] if self.resend_ns < MS else []
         return super().problems() + short
 
     @property
