@@ -11,6 +11,15 @@
 # workers elsewhere by `ray start --address HEAD:6379 --resources '{"region_eu-west-1": 1000}'`.
 # They need a copy of ~/.ray/auth_token, RAY_AUTH_MODE=token, and a private network with the others (VPC peering).
 # Ray's security group admits only ssh from outside, so add a rule for that network's ports above 1024.
+#
+# On your own machines, `ray start` is simpler. For `ray up`, each machine needs ssh, a C23 compiler, and a virtual
+# environment on the PATH of ~/.bashrc. Change a copy of this file as follows:
+# - Keep only cluster_name, auth_mode, file_mounts, the two rsync_ keys and the two lists of start commands.
+# - Add `provider: {type: local, head_ip: HEAD, worker_ips: [...]}`, and `auth` with ssh_user and ssh_private_key.
+# - As setup_commands, install the checkout unless `splitbrain doctor compiled virtual-time` passes.
+# - That provider has no node types, and hence no regions. Give each machine a ~/region.json such as
+#   {"region_eu-west-1": 1000}, and add --resources "$(cat ~/region.json)" to both `ray start` commands.
+# Then run `RAY_UP_enable_autoscaler_v2=0 ray up FILE`. Without that variable, some workers may never join.
 cluster_name: splitbrain
 max_workers: 6
 idle_timeout_minutes: 15

@@ -10,6 +10,7 @@ class Fence:
     """Refuses the requests of a lock's earlier holders. A service makes one in `start`: `Fence(self.node)`.
 
     It keeps each key's highest token on this server's disk, so all requests for a key must go to one server.
+    Fencing does not stop the next holder from repeating finished work; that needs an idempotency key.
     """
 
     def __init__(self, node: Node) -> None:

@@ -40,6 +40,14 @@ class Node(Protocol):
     A sent message or an emitted event leaves the node only once all earlier saves, by any handler, are durable. So a
     peer never receives a promise that is not on disk, if you save first: a message that is sent before a handler's
     first write does not wait for that write. Timers and random draws don't wait for the disk.
+
+    An event leaves before a write only if such an early message follows it, and an `append` of no items is no write.
+    Built-in systems hold each message for all writes of its handler. In their subclasses, a message leaves early only
+    if one of your functions causes first the send and then the write, and no earlier message of the handler is held.
+
+    With `cluster.strict_sends`, the default, these mistakes raise in the line that makes them: a receiver that is no
+    node's id or has no handler for the message; a `Reply` with an unknown error, or to a command that no client sent;
+    a message or an event that can't be encoded, and on Ray such a saved value; a timer's delay that is no number.
     """
 
     @property
@@ -93,6 +101,9 @@ class Node(Protocol):
 
         With 0 or less, the timer fires after the messages that have already arrived, which is useful for batching. A
         crash cancels all timers.
+
+        Subclasses of multi-Raft, of Raft with `like_etcd` and of `ReplicatedService` can't use `value` or `has_timer`.
+        There, keep the deadlines in an attribute, and set one timer for the earliest.
 
         Args:
             value: passed to the handler, unless it is None. There is one timer for each value, which may be anything
@@ -276,6 +287,9 @@ class Actor:
 
         New requests are refused meanwhile. The node stops once this returns True and its open requests are answered,
         or at the end of the grace period.
+
+        This and `is_ready_after_restart` may send messages, but can't be `async`. A service that must wait for another
+        spawns a coroutine at the first call, and returns False until that has finished.
         """
         return True
 
@@ -294,7 +308,16 @@ class Actor:
         """
 
     def check(self) -> None:
-        """Assert the invariants of this node's state. Called after each handler if the run checks invariants."""
+        """Assert the invariants of this node's state. Called after each handler if the run checks invariants.
+
+        In all three `check` methods, a violation is any exception, or the result False, a non-empty string, a
+        `Violation` or a `Verdict` that is not valid. So is a container of problems that the method builds or yields,
+        even a copy such as `list(self.log)`; for a condition, return `bool(self.log)`. A container that is kept
+        elsewhere, as in an attribute, counts as state and passes, so write `assert not self.problems` to report it.
+
+        An invariant may not send or change timers. What it leaves in attributes becomes part of the server's state.
+        It may write to the disk, but nothing that the server needs, because Ray runs no invariants.
+        """
 
     def check_with_peers(self, peers: Mapping[NodeId, Any]) -> None:
         """Assert invariants that span servers; run after `check`, on the simulator only.

@@ -44,6 +44,10 @@ class Service(Actor):
     effect. If a function does not catch the failure of a call that it made, its caller gets an indefinite error. All
     copies of a request get consistent replies, but a retry runs the function again, unless the function is in
     `at_most_once`.
+
+    A decorator that takes `*args` and uses `functools.wraps` receives the key, and also the value if the function has a
+    parameter left for it. Finding that out may call the decorator twice, but never the function. To rule it out, name
+    the wrapper's parameters: `(self, key)` or `(self, key, value)`.
     """
 
     settings_type = ServiceSettings

@@ -3,6 +3,9 @@
 The changes are undone only when another run of the same code begins, so a program can read them after a run. What the
 program itself sets between runs stays. Loading the files anew would be simpler, but it takes longer than most orders,
 and the program would be left with other classes than the run.
+
+A `functools` cache is cleared only if it was empty before the run. Loggers are not reset, although a flag that says
+that one is configured is, so users must configure them at import and not in a handler.
 """
 
 import re

@@ -36,6 +36,10 @@ def run(
 ) -> Runs:
     """Run an experiment, check its runs and store them. A violation raises no exception; test the result's `ok`.
 
+    Any thread may call it, but concurrent runs share the state of your classes, and must not import different local
+    modules of the same name. The experiment's local modules are removed from `sys.modules` afterwards; import one
+    before the call to use the same classes as the run. Ray may leave RAY_AUTH_MODE and RAY_AUTH_TOKEN set.
+
     Args:
         experiment: a file, a `Run` or its `plan.json`, the name of a stored run or group or of a built-in experiment
             such as `leader-election`, or a mapping with the keys of a file.

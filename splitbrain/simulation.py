@@ -83,6 +83,14 @@ class Simulation:
     As a context manager it closes itself. Use it in one thread at a time.
 
     An exception in a node ends the run. It is raised as `run` raises it, and the nodes can still be inspected.
+
+    Recognise a message by its `name`: your files are loaded as separate modules, so `isinstance` may not match.
+    `leader` follows events, which wait for the disk, so `inspect(node).role` can show a new leader one sync earlier.
+
+    `hold`, `drop` and `deliver` raise BadRequest for a message that is not in flight: it goes from a node to itself,
+    its `number` is still None, or it is due now and another step has already run at this time. They don't affect the
+    messages between a program and its clients. A held message is released when the workload ends, and `deliver` also
+    crosses a partition that began after the send.
     """
 
     def __init__(self, run: SteppedRun, *, store: Path, source: bytes | None, folder: Path) -> None:

@@ -4,7 +4,8 @@ It lives at the sender. A link decides a packet's fate when it is sent, so the m
 arrives and when its acknowledgement returns. The sender's logic uses an acknowledgement only from that time on.
 
 `tcp_sender.py` decides when packets are sent. Unlike in Linux, a connection's first use needs no handshake, each packet
-is acknowledged at once, and the receiver's window has no limit.
+is acknowledged at once, and the receiver's window has no limit. All clients of one client node share one connection to
+each server. Faults act on packets, so a fault's count of messages hit counts packets, acknowledgements included.
 """
 
 from collections.abc import Callable

@@ -1,4 +1,21 @@
-"""Dynamo's laws, as its page of the manual states them, on generated experiments."""
+"""Dynamo obeys its laws on generated experiments with random settings, regions and clients, and one or two faults.
+
+1. The guarantees of the settings hold (docs/systems/dynamo.md), and with anti-entropy the replicas converge. If the
+   ring changes during another fault, only `values-written` is required, since a server may learn of the change late.
+2. Clients get responses if each server that they may choose reaches a quorum of the key's owners. For a forwarded
+   write, the owners must reach one too. This holds from 1 s after the fault, but clients need one timeout to leave each
+   server that they don't reach. The store's timeouts must be at least four round trips and syncs, and four times a
+   fixed `speculative_retry`. Clients that reach no write quorum get no write acknowledged.
+3. Without faults, the median operation takes the way to its coordinator and back, plus the round trip to the farthest
+   replica of the nearest quorum. A write adds up to three syncs. This holds however low the rate is. With
+   `dynamic_snitch`, a read may go to a farther replica.
+4. With `sync_every`, strict quorums and servers that stall and restart, no dot is used twice, and a replica loses only
+   the writes that it had not flushed before a kill, or not synced before a crash.
+
+The second law does not cover reads with `speculative_percentile`, or times in which replicas block or drop writes
+(`sync_every`, `drop_expired`). With `detector: swim`, it does not cover a server that can send but misses replies. That
+server spreads suspicions of healthy servers, and the others refuse requests until those are refuted.
+"""
 
 from functools import partial
 

@@ -1,4 +1,22 @@
-"""Raft obeys its laws on generated experiments, and the laws find known faults if their fixes are taken out."""
+"""Raft obeys its laws on generated experiments, and the laws find known faults if their fixes are taken out.
+
+The experiments have random settings, layouts, clients and faults. In all of them, the shortest election timeout is at
+least four times as long as a round trip and two disk syncs.
+
+1. Safety. No crash, pause, partition, slow disk, planned stop or membership change loses a committed write or breaks
+   linearizability. Neither does clock drift up to `clock_drift`. Stale reads keep their bound instead.
+2. Availability. Clients that reach no majority, not even through other servers, get no write acknowledged. Clients get
+   responses if a majority of the voters all reach each other, and the clients reach every server that could lead. This
+   holds after ten of the longest election timeouts, one client timeout for each server, and one `probe_every`. While a
+   server is slow, lossy or cut off from the leader alone, the operations that clients send to it may still fail.
+3. Latency. Without faults, a write takes the way to the leader and back, the leader's round trip to a majority, and two
+   syncs, or one with `parallel_write`. A read-index read needs no sync, and a lease read no round trip to a majority.
+
+The second law needs `pre_vote` and `check_quorum`. Unless both are set, it holds only if each faulty server is silent
+to the majority and to the clients. Without `pre_vote`, a server that reaches others but doesn't hear the leader deposes
+one leader after another. Without `check_quorum`, a leader that hears no majority keeps its clients, and its heartbeats
+prevent an election.
+"""
 
 from random import Random
 

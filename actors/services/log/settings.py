@@ -26,7 +26,8 @@ class BrokerSettings(ServiceSettings, frozen=True):
     retention_size: _Bytes | None = None  # a record is removed once this many bytes follow it in its partition
     compact: bool = False  # whether only the last record of each key stays
     tombstones_ns: DurationNs = DAY  # with compact, how long a deletion (a record without a value) is kept
-    producer_expiry_ns: DurationNs = DAY  # a producer that writes nothing for this long is forgotten
+    producer_expiry_ns: DurationNs = DAY
+    """A producer that writes nothing for this long is forgotten, and its duplicates are then stored."""
     mutant: MutantName | None = None
     spread: Literal["regions", "nodes"] = "regions"  # where a partition's replicas go; nodes: to consecutive brokers
     sync_every_ns: DurationNs = 0  # the time between syncs, which acknowledgements don't wait for; 0: sync each write

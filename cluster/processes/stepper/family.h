@@ -1,4 +1,17 @@
-/* A family of system calls: its handlers, and its hooks. This header includes all that a family may use. */
+/* A family of system calls: its handlers, and its hooks. This header includes all that a family may use.
+ *
+ * Each family has a file in this folder, and a row in families.c. To emulate another system call:
+ *
+ * 1. Write a test in tests/cluster/stepper: a small program that makes the call and prints the result. Pass it to
+ *    `assert_conforms`, which requires the same output on plain Linux and under the stepper.
+ * 2. Add a handler to its family's table with `CALL`, or with `NODE_CALL` if only real servers need it. Name the call's
+ *    arguments in one place. If it has flags or forms that you don't emulate, end the run with `refuse_call` for those.
+ * 3. Remove the call from unemulated.c, which lists the calls that end a run or return ENOSYS, or from `PASSED` in
+ *    test_call_table.py, which lists those that go to the kernel.
+ * 4. Run `make setup` and the test. Run the test again with SPLITBRAIN_SANITIZE=1, which adds ASan and UBSan.
+ *
+ * With SPLITBRAIN_TRACE_CALLS=1, the stepper prints each trapped call of a real server on standard error. If two runs
+ * with the same seed differ, compare these traces. */
 #pragma once
 
 #include "buffer.h"

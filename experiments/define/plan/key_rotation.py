@@ -1,4 +1,8 @@
-"""Which keys of a plan are replaced during its run, and after how many writes."""
+"""Which keys of a plan are replaced during its run, and after how many writes.
+
+Workloads that share a keyspace rotate together, at the lowest of their numbers, and not at all if one says `never` or
+is a user's class. A store that repairs a key only when it is used would leave retired keys unrepaired.
+"""
 
 from collections.abc import Sequence
 from typing import Any

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
-from splitbrain.actors.events.replicas import Held
+from splitbrain.actors.events.replicas import Background, Held, Hinted, Owned
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.checker import SIBLINGS
 from splitbrain.experiments.measure.checkers.final_reads import why_unfinished, with_other_last_reads
@@ -261,6 +261,7 @@ REPLICAS = (
         _of_events(replication.clock_entries),
         "lower",
         0.05,
+        events=(Held,),
     ),
     Metric(
         "vector_entries_mean",
@@ -269,6 +270,7 @@ REPLICAS = (
         _of_events(replication.vector_entries),
         "lower",
         0.05,
+        events=(Held,),
     ),
     Metric(
         "clock_bytes_mean",
@@ -277,6 +279,7 @@ REPLICAS = (
         _of_events(replication.clock_bytes),
         "lower",
         0.05,
+        events=(Held,),
     ),
     Metric(
         "keys_apart",
@@ -285,6 +288,7 @@ REPLICAS = (
         lambda sample: replication.keys_apart(sample.recording.events, sample.recording.topology),
         "lower",
         of_final_state=True,
+        events=(Held,),
     ),
     Metric(
         "converged_ms",
@@ -296,16 +300,32 @@ REPLICAS = (
         more="Only writes to the store count, and faults of its servers that ended before that change; faults of "
         "clocks don't. With several stores it is the longest time. There is no value if replicas differ in the end.",
         of_final_state=True,
+        events=(Held,),
     ),
-    Metric("hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints)),
-    Metric("handoff_keys", "count", "copies handed to owners that came back", _of_events(replication.handed_off)),
+    Metric(
+        "hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints), events=(Hinted,)
+    ),
+    Metric(
+        "handoff_keys",
+        "count",
+        "copies handed to owners that came back",
+        _of_events(replication.handed_off),
+        events=(Hinted,),
+    ),
     Metric(
         "read_repairs",
         "count",
         "copies sent to replicas that a read found out of date",
         _background("read-repair", "keys"),
+        events=(Background,),
     ),
-    Metric("anti_entropy_keys", "count", "copies sent by anti-entropy", _background("anti-entropy", "keys")),
+    Metric(
+        "anti_entropy_keys",
+        "count",
+        "copies sent by anti-entropy",
+        _background("anti-entropy", "keys"),
+        events=(Background,),
+    ),
     Metric(
         "anti_entropy_bytes",
         "bytes",
@@ -313,6 +333,7 @@ REPLICAS = (
         _background("anti-entropy", "bytes"),
         "lower",
         0.05,
+        events=(Background,),
     ),
     Metric(
         "keys_moved",
@@ -321,6 +342,7 @@ REPLICAS = (
         _background("transfer", "keys"),
         "lower",
         0.05,
+        events=(Background,),
     ),
     Metric(
         "bytes_moved",
@@ -329,6 +351,7 @@ REPLICAS = (
         _background("transfer", "bytes"),
         "lower",
         0.05,
+        events=(Background,),
     ),
     Metric(
         "rebalancing_ms",
@@ -337,6 +360,7 @@ REPLICAS = (
         _rebalancing_ms,
         "lower",
         0.1,
+        events=(Background,),
     ),
     Metric(
         "latency_p99_rebalancing_ms",
@@ -346,6 +370,7 @@ REPLICAS = (
         "lower",
         0.1,
         labels=("region", "op"),
+        events=(Background,),
     ),
     Metric(
         "fullest_server",
@@ -354,6 +379,7 @@ REPLICAS = (
         lambda sample: _spread(sample, most=True),
         "lower",
         0.05,
+        events=(Owned,),
     ),
     Metric(
         "emptiest_server",
@@ -362,6 +388,7 @@ REPLICAS = (
         lambda sample: _spread(sample, most=False),
         "higher",
         0.05,
+        events=(Owned,),
     ),
     Metric(
         "death_suspected_mean_ms",
@@ -407,5 +434,6 @@ REPLICAS = (
         "lower",
         0.01,
         "absolute",
+        events=(Background,),
     ),
 )

@@ -20,7 +20,7 @@ from splitbrain.experiments.measure.metrics.user_table import table_of, with_del
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.measure.recording.span import Span, measured
-from splitbrain.experiments.measure.users.constants import DELIVERY
+from splitbrain.experiments.measure.users.constants import DELIVERY, SENDS
 
 if TYPE_CHECKING:  # they import numpy
     from splitbrain.experiments.measure.users.requests import Group, Groups
@@ -204,6 +204,7 @@ SLOWEST_DELIVERY = Metric(
     _delivery_max_ms,
     "lower",
     0.1,
+    models=tuple(SENDS),
 )
 REFUSED_SHARE = Metric(
     "refused_share",

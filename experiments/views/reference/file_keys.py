@@ -1,7 +1,7 @@
 """The keys that an experiment file may have, and what each is for, from the models that read the file."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any, get_args
 
 import msgspec
@@ -68,11 +68,11 @@ def _settings() -> dict[str, type[Settings]]:
     return {**systems, **WORKLOADS, "retry": Retry, "phases": Phase, **FAULTS}
 
 
-def key_meanings() -> dict[str, list[dict[str, SettingRow]]]:
+def key_meanings(without: Collection[str] = ()) -> dict[str, list[dict[str, SettingRow]]]:
     """Key -> one mapping per meaning of the key, from each section where it has that meaning to its row there."""
     by_key: dict[str, dict[str, dict[str, SettingRow]]] = defaultdict(lambda: defaultdict(dict))
     for section, row in _rows():
-        if row.purpose:
+        if row.purpose and section not in without:
             by_key[row.key][row.purpose][section] = row
     return {name: list(purposes.values()) for name, purposes in by_key.items()}
 
@@ -94,11 +94,11 @@ def _rows() -> Iterator[tuple[str, SettingRow]]:
             yield name, row._replace(purpose=row.purpose or row.what)
 
 
-def explanations() -> dict[str, tuple[str, str]]:
+def explanations(without: Collection[str] = ()) -> dict[str, tuple[str, str]]:
     """Key -> a one-line summary, and a longer text with two sentences per meaning."""
     return {
         name: (meaning_line(meanings[0]), "\n\n".join(sentences(name, rows) for rows in meanings))
-        for name, meanings in key_meanings().items()
+        for name, meanings in key_meanings(without).items()
     }
 
 

@@ -1,4 +1,13 @@
-"""One server with a queue tips where arithmetic says. `docs/reference/systems.md` gives the formulas."""
+"""One server with a queue tips where arithmetic says.
+
+Let c be the server's capacity, r the rate of requests, s the factor of the surge, d its length, k the most attempts of
+a request, and w the time in the queue that makes a client retry.
+
+Without retries, the queue grows by sr - c a second in the surge, and then shrinks by c - r a second. So it empties
+after d(sr - c) / (c - r). With retries, the service always recovers if kr < c. Otherwise there is a tipping point. From
+t = cw / (sr - c) into the surge, new requests will be retried. Their retries arrive w later, and sustain the overload
+if the queue is still that long, which requires d >= t + w(c - r) / ((s - 1)r).
+"""
 
 import pytest
 from support.command import splitbrain, write

@@ -1,4 +1,4 @@
-"""Raft's laws, each a function of a seed that returns what it could judge. See docs/reference/systems.md.
+"""Raft's laws, each a function of a seed that returns what it could judge. See tests/laws/test_raft_laws.py.
 
 To search: PYTHONPATH=tests python -m support.laws.raft FIRST_SEED CPU_MINUTES
 """

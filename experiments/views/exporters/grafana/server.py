@@ -1,7 +1,8 @@
 """A client for a Grafana server, which turns failures into readable errors.
 
 `grafana_api` sends the requests. Only its raw calls are used, since its methods lack the health check, a data source by
-its uid, and `dashboardUID` in annotations.
+its uid, and `dashboardUID` in annotations. The calls go to the HTTP API under /api, which Grafana 13 still serves but
+has deprecated.
 """
 
 import re
