@@ -3,6 +3,14 @@
 The first server is the primary. If it stops responding, the next server, its successor, takes over, and the old primary
 then clones the new one. `cluster/processes/postgres_supervisor.py` implements this. Nothing fences a primary that is
 cut off: it serves reads and asynchronous writes until it learns of its successor.
+
+The successor promotes itself only if it hears from half of the servers, itself included. While it is down, there is no
+failover, and synchronous writes wait. A primary that restarts stays down until it hears that its successor has not
+taken over. A planned stop is a fast shutdown, without a handover.
+
+A transaction fails on a serialization error or a deadlock. Its outcome is unknown if the connection breaks during the
+commit. Standbys accept no serializable transactions. The servers run with 300 connections and 32 MB of buffers, and
+their lock waits and idle transactions end at the workload's `timeout`.
 """
 
 import shlex

@@ -17,7 +17,8 @@ class BitRot(Fault, frozen=True, omit_defaults=True):
     After the restart, the log ends before that entry.
 
     On a real server, it damages the files that match `files`, so the server may exit or refuse to start. If no file
-    matches, the run is not ok, unless the step has `allow_empty: true`.
+    matches, the run is not ok, unless the step has `allow_empty: true`. Only regular files in the node's folder match.
+    The fault follows no symbolic links, and skips a file that has a hard link outside that folder.
     """
 
     effects: ClassVar = ()

@@ -1,9 +1,21 @@
 """A leaderless store in the manner of Dynamo: each key has several replicas, and any server takes requests.
 
+By default, a hunt tries interleavings only if the settings guarantee each of the file's checks:
+
+- `values-written` and `invariants` always hold. With `sync_every`, or a workload's own `w: any`, no other check does.
+- `writes-visible` and `deletes-visible` require `conflicts: dvv` or `dvvset`, `storage: disk`, and strict quorums that
+  overlap. `context-sessions` also requires `read_repair: blocking` and 2R > N.
+- `writes-kept`, `deletes-final`, `no-false-siblings` and `final-reads` require final reads, and either the settings of
+  `writes-visible` or dotted vectors with anti-entropy.
+- With `tombstones: grace` and final reads, only `writes-kept` and `final-reads` hold besides the first two checks.
+
+An interleaving contains no membership commands. Its time never passes a third of `tombstone_grace`, half of
+`hint_lifetime` if hints count towards a quorum, or half a `ring_delay` after servers begin to join or leave.
+
 Source: DeCandia and others, "Dynamo: Amazon's highly available key-value store", SOSP 2007. The code has these layers,
 each a subclass of the one before: membership_gossip, swim, phi_detector, ring, replica, taken_puts, write,
 region_relay, read, hints, anti_entropy, tombstones, ring_changes, lost_partitions, ring_commands, command_gossip,
-refusals, last_member, plain_requests, drain. docs/internals/protocols.md shows the order in which they are called.
+refusals, last_member, plain_requests, drain.
 """
 
 from collections import Counter

@@ -5,7 +5,13 @@ The groups on a server share its disk, so one sync serves them all. They also sh
 server has for another at a time, such as the heartbeats of all groups that it leads, is batched into one message.
 Ranges are split and merged, and replicas move, as the settings specify.
 
-Clients contact any server. It forwards a command to the leader of the key's group, which replies to the client.
+Clients contact any server. It forwards a command to the leader of the key's group, which replies to the client. If
+the server hears no leader, it keeps the command until one is elected. That leader may only be cut off from this server.
+With `forward: false`, the server therefore also names the replicas that it has not heard for twice the shortest
+election timeout, and the client sends each of them a copy. With `forward: true`, the command waits for the heal.
+
+No region holds a majority of a group's replicas, if the live servers allow that. A silent server's replicas move after
+`replace_after`, whereas CockroachDB waits 5 minutes and TiKV 30 minutes.
 
 Sources: CockroachDB's and TiKV's designs. The system `raft` lists those of Raft itself.
 """

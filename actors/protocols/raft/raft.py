@@ -7,6 +7,11 @@ settings this is the paper's figure 2, with a leader that pipelines and clients 
 Each handler saves the persistent state that it changes (term, vote, log, snapshot); the node's barrier holds back every
 later message until that is durable. So a follower's reply implies that its log is durable, and also the leader's, since
 the leader saves entries before it sends them (not with `parallel_write`).
+
+With `leader_priority`, a leader hands over only to a healthy voter, and never during a membership change. A voter is
+healthy if it keeps up with the log, reaches every voter that the leader reaches, and has a disk that is not much
+slower. Its round trips to the leader and to a majority must be below 400 ms or half the shortest election timeout,
+whichever is longer. In a planned stop, the leader does not wait for a voter to prove healthy.
 """
 
 from typing import Any, ClassVar

@@ -256,7 +256,8 @@ class HuntFile(FileModel):
     )
     calm: Duration = key(
         default=0,
-        description="the recovery phase: the last part of the run, without faults; added for `liveness` if not set",
+        description="the recovery phase: the last part of the run, without faults; "
+        "added for `liveness` and `stable-leader` if not set",
         written="0s",
     )
     outside: list[Any] = key(

@@ -109,6 +109,8 @@ OPERATIONS = (
         "lower",
         0.1,
         labels=("region", "workload"),
+        more="Such an operation has no function yet. Under the label `op` of other metrics, a client node's n-th "
+        "unsent operation counts with the function of the n-th operation that the node sent.",
     ),
     *CLIENT_WAITS,
     Metric(

@@ -22,7 +22,7 @@ _BLOCK_ROW = re.compile(r"[-*|] |\|-|\d+\. ")
 
 
 def fill_page(name: str, **parts: str | Iterable[str]) -> str:
-    """The page `docs/reference/NAME.md`, with the given text or paragraphs in each of its generated parts.
+    """The reference page of this name, with the given text or paragraphs in each of its generated parts.
 
     Raises: ValueError unless the page has exactly these parts.
     """
