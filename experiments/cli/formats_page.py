@@ -1,27 +1,30 @@
 """docs/reference/formats.md: the names in history files, in `--json` documents and in exported metrics.
 
-tests/documents/test_formats_page.py compares the page's hand-written tables with the code.
+tests/documents/test_formats_page.py compares the page's written lists with the code.
 """
+
+from typing import get_args
 
 from splitbrain.experiments.measure.formats.fields import NAMES
 from splitbrain.experiments.results.meters.families import FAMILIES, Family
+from splitbrain.experiments.tools.debug.diagnosis.causes import Cause
 from splitbrain.experiments.views.reference.markup import code_list, fill_page, table
 
 _FIELD_MEANINGS = {
-    "client": "the caller",
-    "f": "the function",
-    "key": "the object",
+    "client": "the client that sent the operation",
+    "f": "the function, such as read or write",
+    "key": "the object that the operation reads or changes",
     "value": "the argument, or what a read returned",
-    "input": "the argument",
-    "result": "the result",
+    "input": "the function's argument",
+    "result": "what a function other than a read returned",
     "call": "an operation's start time",
-    "return": "the time of its response",
+    "return": "the time of an operation's response",
     "time": "an event's time",
     "type": "the kind of event, or the outcome",
     "error": "the reason for a failure",
-    "server": "the server that answered, by its name or number; in EDN also Jepsen's `:node`",
-    "final": "whether it is a final read",
-    "run": "the run, in a table from `export`",
+    "server": "the name or number of the server that responded; in EDN also Jepsen's `:node`",
+    "final": "whether the operation is a final read",
+    "run": "the run's id, in a table from `export`",
     "seeks": "whether a Kafka consumer restarts at the beginning",
 }
 
@@ -50,6 +53,7 @@ def formats_md() -> str:
     return fill_page(
         "formats",
         fields=table(("field", "names"), fields),
+        causes=code_list(get_args(Cause)),
         metrics=table(("metric", "type", "other labels", "meaning"), map(_metric_row, FAMILIES.values())),
     )
 

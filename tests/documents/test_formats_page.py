@@ -1,4 +1,4 @@
-"""The tables that the page of formats writes out agree with the code."""
+"""The lists that the page of formats writes out agree with the code."""
 
 import re
 from pathlib import Path
@@ -18,21 +18,21 @@ def section(title):
 
 
 def names_in(title):
-    """The names in the first column of a section's table."""
-    cells = re.findall(r"^\|([^|]*)", section(title), re.M)
-    return set(re.findall(r"`([\w-]+)`", " ".join(cells)))
+    """The names that a section lists after its first paragraph, except those in explanatory brackets."""
+    listed = section(title).strip().split("\n\n", 1)[1]
+    return set(re.findall(r"`([\w-]+)`", re.sub(r"\([^)]*\)", "", listed)))
 
 
-def test_every_cause_is_explained():
+def test_every_cause_is_listed():
     assert names_in("Causes of a latency spike") == set(get_args(Cause))
 
 
-def test_every_omitted_count_is_explained():
+def test_every_omitted_count_is_listed():
     sources = "".join(path.read_text() for path in Path(formats_page.__file__).parent.rglob("*.py"))
     assert set(re.findall(r'omissions\.count\(\s*"(\w+)"', sources)) == names_in("Omitted counts")
 
 
-def test_every_key_of_a_claim_is_explained():
+def test_every_key_of_a_claim_is_listed():
     document = document_of(judge_row(CLAIMS[0], {}))
     assert names_in("Claims as JSON") == set(document)
 

@@ -10,6 +10,6 @@ def tables_md() -> str:
     parts = []
     for name, view in VIEWS.items():
         rows = ((f"`{column}`", kind, description) for column, (kind, description) in view.columns.items())
-        more = " It also has a column for each [metric](metrics.md) without labels." if name == "runs" else ""
-        parts += [f"## {name}", f"A row is {view.what}.{more}", table(("column", "type", "meaning"), rows)]
+        more = " The table also has a column for each [metric](metrics.md) without labels." if name == "runs" else ""
+        parts += [f"## {name}", f"Each row is {view.what}.{more}", table(("column", "type", "meaning"), rows)]
     return fill_page("tables", queries=f"```sql\n{queries}\n```", tables=parts)
