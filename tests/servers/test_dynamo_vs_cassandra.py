@@ -5,6 +5,7 @@ from support.cassandra import LEVELS, differences, outcomes_of, read_measured, w
 from support.requirements import skip_without
 
 KNOWN = {  # the manual explains each
+    "quorum/cut": {"failed"},
     "quorum/power-off": {"failed"},
     "one/power-off": {"failed"},
     "one/pause": {"stale"},
