@@ -1,8 +1,9 @@
-# Needs what real-cassandra needs. The 14 runs of Cassandra take half an hour of CPU time; the model's take seconds:
+# Needs what real-cassandra needs. Each run of Cassandra takes minutes. To run only the model:
 #   splitbrain run dynamo-vs-cassandra --variant model-quorum --variant model-one
 extends: real-cassandra.yaml
 name: dynamo-vs-cassandra
-description: Does a failure harm the same users of the emulated Dynamo as of real Cassandra, and for as long?
+description: >-
+  Does a failure affect the same clients of the emulated Dynamo as of real Cassandra, and for as long?
 duration: 53s # a server takes clients 9 s after its restart
 chaos: []
 final: {wait: 40s} # what the model waits by default, since a hint can take 30 s

@@ -1,8 +1,8 @@
 # Needs etcd on the PATH, which runs in virtual time. Each variant is one fault; choose one with --variant.
 name: faults-vs-etcd
 description: >-
-  Is the emulated Raft down as long as real etcd under the same fault? Under most faults it is, within about 0.2 s. Here
-  they differ most under loss. Downtimes vary with the seed; `--repeat 15` steadies them.
+  Is the emulated Raft down as long as real etcd under the same fault? Election timeouts are random, so outages vary
+  with the seed; compare the two with `--repeat 9` or more.
 cluster: {nodes: 3, transport: tcp, tcp_timeout: 5s} # etcd closes a stream to a peer that is silent for 5 s
 workload: {register: {rate: 20/s, keys: 16, timeout: 2s, routing: {choose: spread}}}
 duration: 14s
@@ -10,8 +10,7 @@ warm_up: 4s
 repeat: 3
 matrix:
   system:
-    - raft: {election_timeout: 1s..2s, heartbeat: 100ms, pre_vote: true, check_quorum: shortest, forward: true,
-             reads: follower, parallel_write: true}
+    - raft: {like: etcd}
     - etcd: {clock: virtual, election_timeout: 1s, heartbeat: 100ms, pre_vote: true}
 variants:
   kill-follower: {chaos: [{at: 5s, for: 4s, kill: {nodes: follower}}]}

@@ -3,8 +3,8 @@
 # The variants with slow disks have no cuts.
 name: raft-vs-etcd
 description: >-
-  Is the emulated Raft as fast as real etcd? Yes: its writes take a few ms less, also on slow disks, and a cut-off
-  leader steps down about as soon. Leaders are cut off only in the warm-up, which does not count towards downtime.
+  Is the emulated Raft as fast as real etcd? Its writes are a little faster, also on slow disks, and a cut-off leader
+  steps down about as soon. Leaders are cut off only in the warm-up, which does not count towards downtime.
 cluster:
   regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}
   latency: aws-2025

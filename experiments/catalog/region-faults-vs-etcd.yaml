@@ -1,9 +1,9 @@
 # Needs etcd on the PATH, which runs in virtual time. Each variant is one fault; choose one with --variant.
-# A language model wrote these faults without sight of the emulated Raft, which was not changed after they were scored.
+# A language model wrote these faults. They are no blind test: the model of etcd changed after their first run.
 name: region-faults-vs-etcd
 description: >-
-  Does the emulated Raft have the same downtime as real etcd across three regions? Under most of these faults (rows) it
-  is close. Three seeds can leave large gaps by chance; `--repeat 15` gives steadier values.
+  Is the emulated Raft down as long as real etcd across three regions? Three seeds can leave large gaps by chance;
+  compare the two with `--repeat 9` or more.
 cluster:
   regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}
   latency: {us-east-1: {us-west-2: 64ms, eu-west-1: 70ms}, us-west-2: {eu-west-1: 120ms}}
@@ -15,8 +15,7 @@ warm_up: 4s
 repeat: 3
 matrix:
   system:
-    - raft: {election_timeout: 1s..2s, heartbeat: 100ms, pre_vote: true, check_quorum: shortest, forward: true,
-             reads: follower, parallel_write: true}
+    - raft: {like: etcd}
     - etcd: {clock: virtual, election_timeout: 1s, heartbeat: 100ms, pre_vote: true}
 variants:
   leader-region-cut:

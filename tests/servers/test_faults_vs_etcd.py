@@ -1,4 +1,4 @@
-"""The emulated Raft beside real etcd in virtual time, fault by fault. With `-s`, it prints the manual's table."""
+"""The emulated Raft beside real etcd in virtual time, fault by fault. With `-s`, it prints a row for each."""
 
 from statistics import median
 
