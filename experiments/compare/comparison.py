@@ -217,7 +217,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     anomalies: tuple[AnomalyRow, ...] = ()  # they vote in place of their metrics, unless the user names metrics
     shift: tuple[ShiftRow, ...] = ()
 
-    # The tests of what users got (part).
+    # The tests of what users saw (part).
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
     sure_changes: tuple[str, ...] = ()  # `better` and `worse`, if some cell of either surely changed so

@@ -52,7 +52,7 @@ def with_runs(sides: Sequence[Runs], options: PageOptions) -> Page:
             has_fewer_messages |= messages is not None and messages["count"] < messages["total"]
     shortened = list(_left_out(len(runs), chosen=len(chosen), drawn=len(timelines), included=len(templates)))
     if has_fewer_messages:
-        shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
+        shortened.append("The reports of the runs hold only some of their messages: those around anomalies and faults.")
     addresses = {run: f"#run-{run}" for run in templates}
     page = page_of_sides(sides, Drawn(addresses, timelines, scenes, shortened), options)
     return page._replace(inner=tuple(templates.values()))
@@ -85,9 +85,9 @@ def _left_out(total: int, *, chosen: int, drawn: int, included: int) -> Iterator
     if chosen < total:
         yield (
             f"The results and tables count all {total:,} runs. To keep this file small, its charts over time and its "
-            f"pages of runs cover only {chosen}, seeds with failures first."
+            f"reports of runs cover only {chosen}, seeds with failures first."
         )
     if drawn < chosen:
         yield f"The recordings of {counted(chosen - drawn, 'run')} could not be read, so their charts are missing."
     if included < drawn:
-        yield f"To keep this file small, it lacks the pages of {counted(drawn - included, 'run')} in the charts."
+        yield f"To keep this file small, it omits the reports of {counted(drawn - included, 'run')} in the charts."

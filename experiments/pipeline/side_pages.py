@@ -67,7 +67,7 @@ def compared(sides: Sequence[Runs], options: PageOptions, *, with_shift: bool) -
             if not _has_complete_run(side):
                 notes.append(f"{title} has no complete run, so it is not compared.")
     if len(whole) > MOST_SIDES:
-        notes.append(f"The comparison covers the first {MOST_SIDES} of {len(whole)} sides.")
+        notes.append(f"The comparison covers the first {MOST_SIDES} of {len(whole)} designs.")
     if len(whole) < 2:
         return None, notes
     comparison = compare_sides(

@@ -5,7 +5,7 @@ survival/   the table of designs under scenarios
 decision/   which designs meet the expectations, and their error budgets
 anomalies/  a failed check, as the operations that show it
 impact/     the harms of a run, which follow from its periods
-periods/    what users got in each period of a run
+periods/    what users saw in each period of a run
 overview/   the rows with which every screen and page begins
 harms/      who a fault harmed, how, for how long and why, and the words for it
 judge/      applies the checkers, metrics and expectations to a recording

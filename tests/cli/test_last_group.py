@@ -57,7 +57,7 @@ def test_compare_says_that_a_group_was_cut_off_in_its_first_variant(has_finished
         assert said.code == 2
         assert "the group was cut off" in said.err
         assert "lacks 1 of its 2 runs" in said.err
-    assert "two sides" in splitbrain("compare", "@last", store=tmp_path).err
+    assert "two designs" in splitbrain("compare", "@last", store=tmp_path).err
 
 
 @pytest.mark.parametrize("line", ["a: operations < 0", "a.operations < b.operations - 99"])

@@ -191,7 +191,7 @@ def test_no_answers_is_the_length_that_the_cell_states_and_the_index_keeps_it(tm
     monkeypatch.setattr(index, "SETTLED_NS", -(10**9))
     (tmp_path / "stall.yaml").write_text(STALL)
     store = tmp_path / "runs"
-    assert "no answers for all 0.9 s" in splitbrain("run", tmp_path / "stall.yaml", store=store).out
+    assert "outage for all 0.9 s" in splitbrain("run", tmp_path / "stall.yaml", store=store).out
     first = splitbrain("list", store=store).out
     assert first.splitlines()[1].endswith(" 0.9 s")
     monkeypatch.delattr(listed_plans, "read_run")

@@ -25,7 +25,7 @@ def lines_on_outages(text: str) -> list[str]:
 def test_unless_it_is_asked_for_only_the_cells_give_the_length(tmp_path, repeat):
     store = tmp_path / "runs"
     ran = splitbrain("run", write(tmp_path, STALL), "--repeat", repeat, "--full", store=store)
-    assert "no answers for all 0.9 s" in ran.out
+    assert "outage for all 0.9 s" in ran.out
     for said in (ran, splitbrain("show", store=store), splitbrain("list", store=store)):
         assert lines_on_outages(said.out) == []
     assert f"downtime_ms {MARGIN}" in splitbrain("show", "--labels", store=store).out

@@ -141,7 +141,7 @@ def test_a_single_run_has_its_digest_and_the_way_to_more(tmp_path):
     group = run.origin.group
     assert out.splitlines()[-2:] == [
         f"digest: {run.summary.digest[:16]} (a hash of all events; equal for identical runs)",
-        f"more: `splitbrain show {group}`; page: `splitbrain report {group} --open`",
+        f"more: `splitbrain show {group}`; report: `splitbrain report {group} --open`",
     ]
     assert splitbrain("show", group).out == splitbrain("show", "@last").out
     assert "writes_lost" not in out
@@ -183,7 +183,7 @@ def test_a_run_without_requests_has_its_metrics_and_claims_no_absence_of_harm(tm
         "check: [raft-safety]\nexpect: [elections > 0]\n",
     )
     assert re.search(r"^leader +n\d-+ *n\d-+$(.*\n)+.*raft-safety.*\nelections +\d", out, re.MULTILINE), out
-    assert not re.search("no harm|no requests", out)
+    assert not re.search("no impact|no requests", out)
 
 
 def test_a_shown_scenario_is_measured_against_its_calm_run(tmp_path):
@@ -198,7 +198,7 @@ def test_a_shown_scenario_is_measured_against_its_calm_run(tmp_path):
     (slow,) = (run for run in find_runs(tmp_path / "runs", "@last-group") if run.plan.chaos)
     assert all(harm.kind != "slow" for harm in slow.summary.impact.harms)
     (row,) = shown_periods({"": [Run(slow.plan, slow.summary)]}).rows
-    assert re.fullmatch(r"answers take \d{3} ms", row.cells[0].text)
+    assert re.fullmatch(r"latency \d{3} ms", row.cells[0].text)
     shown = " ".join(splitbrain("show", slow.origin.run).out.split())
     assert re.search(r"reads take \d{3} ms, to the end; all writes take \d{3} ms, to the end", shown)
 
@@ -251,7 +251,7 @@ def test_the_availability_of_a_closed_loop_is_its_time_served(tmp_path, workload
         "chaos: [{at: 2s, pause: {nodes: n1}, for: 2s}]\n",
     )
     assert re.search(r"^availability +50%$", out, re.MULTILINE), out
-    assert "time served" not in out
+    assert "availability" not in out
 
 
 def test_full_prints_what_show_prints(tmp_path):
@@ -312,9 +312,7 @@ def test_a_screen_with_room_has_the_description_and_what_was_expected(tmp_path):
         "workload: {register: {rate: 50/s, timeout: 200ms}}\n"
         "chaos: [{at: 3s, crash: {nodes: [n1, n2]}}]\nexpect: [availability >= 10%]\n",
     )
-    assert re.search(
-        r"^3-5 s: n1.*n2 crashed\n  no answers for all 2 s, to the end \(\d+ failed\)", out, re.MULTILINE
-    ), out
+    assert re.search(r"^3-5 s: n1.*n2 crashed\n  outage for all 2 s, to the end \(\d+ failed\)", out, re.MULTILINE), out
     assert {"Who is left?", "expect: availability is at least 10%: passed"} <= set(out.splitlines())
 
 
@@ -334,7 +332,7 @@ def test_a_fault_that_only_slows_users_is_visible(tmp_path):
         "chaos: [{at: 3s, slow_fsync: {nodes: all, time: 20ms}}]\n",
     )
     assert re.search("all users [· ]{25}~[~ ]{23}", out), out
-    assert re.search(r"answers take \d\.\d ms\n3-5 s: slow fsync at all servers\n  answers take \d\d ms", out), out
+    assert re.search(r"latency \d\.\d ms\n3-5 s: slow fsync at all servers\n  latency \d\d ms", out), out
 
 
 def test_a_limited_workload_hides_no_other(tmp_path):

@@ -107,14 +107,14 @@ def test_the_text_of_a_dashboard_has_the_periods_of_the_terminal(tmp_path):
     screen = ran(tmp_path, ONE_SERVER + KILL)
     splitbrain("grafana", "push", "@last-group", "--out", tmp_path / "grafana", store=tmp_path)
     (dashboard,) = tmp_path.glob("grafana/dashboards/*.json")
-    period = re.search(r"1-2 s: n1 killed\s+no answers for all 1 s \(\d+ failed\)", screen)[0]
+    period = re.search(r"1-2 s: n1 killed\s+outage for all 1 s \(\d+ failed\)", screen)[0]
     assert period in results_of(json.loads(dashboard.read_text()))
 
 
 def test_why_has_the_words_of_the_scenarios_row(tmp_path):
     screen = ran(tmp_path, ONE_SERVER + "scenarios: {calm: [], kill: [{at: 1s, for: 1s, kill: n1}]}")
-    phrase = re.search(r"no answers for 1 s \(\d+ failed\)", screen)[0]
+    phrase = re.search(r"outage for 1 s \(\d+ failed\)", screen)[0]
     out = splitbrain("why", "@last-group", "--scenario", "kill", "--jobs", 1, store=tmp_path).out
     assert phrase in out
-    assert re.search(r"without a fault +answers take [\d.]+ ms", out)
-    assert re.search(r"under faults +no answers for 1 s \(\d+ failed\)", out)
+    assert re.search(r"without a fault +latency [\d.]+ ms", out)
+    assert re.search(r"under faults +outage for 1 s \(\d+ failed\)", out)

@@ -87,7 +87,7 @@ def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_o
     assert after["slow", "down", 1][0].chaos == before["slow", "down", 1][0].chaos
     assert after["fast", "down", 1][1].digest == before["fast", "down", 1][1].digest
     result = DesignCells(list(after.values())).under_faults([after["slow", "down", seed] for seed in (1, 2, 3)])
-    assert result.text.startswith("no answers for")
+    assert result.text.startswith("outage for")
     assert result.text in re.sub(r" \[\d+\]", "", " ".join(" ".join(lines).split()))
     assert result.design_cell.gravity < whole([before["slow", "down", 1]]).gravity
 
@@ -136,7 +136,7 @@ def test_the_diagnosis_is_printed_before_any_change_is_tried_and_a_flag_stops_th
 
 def test_a_cell_without_harm_gets_no_rerun(tmp_path):
     said = splitbrain("why", written(tmp_path, TABLE), "--variant", "fast", "--scenario", "calm", store=tmp_path)
-    assert "no harm to reduce" in said.out
+    assert "no impact to reduce" in said.out
     assert "unchanged" not in said.err
 
 

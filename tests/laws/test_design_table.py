@@ -111,9 +111,9 @@ def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_th
     lengths_ms = {timeout: [] for timeout in TIMEOUTS}
     for run in command("show", "@last-group", "--json").document["runs"]:
         cells = " ".join(command("show", run["run"]).out.split())
-        stated_s = re.findall(r"no answers for (?:all |[\d.]+ s more, )?([\d.]+) s", cells) or [0]
+        stated_s = re.findall(r"outage for (?:all |[\d.]+ s more, )?([\d.]+) s", cells) or [0]
         length_ms = run["metrics"]["no_answers_ms"]
-        reach_ms = 150 * ("no answers for all" in cells)  # into the next period
+        reach_ms = 150 * ("outage for all" in cells)  # into the next period
         assert -50 <= length_ms - 1e3 * float(stated_s[-1]) <= 50 + reach_ms or (length_ms < 300 and stated_s == [0])
         lengths_ms[run["params"][PATHS[2]]].append(length_ms)
     for row in rows:
@@ -216,9 +216,9 @@ def test_the_outcome_is_shown_only_against_a_baseline_that_the_user_chose(tmp_pa
 def test_without_faults_the_only_table_has_the_usual_latency_by_users(tmp_path, command):
     file = experiment(system="dynamo", chaos=[], matrix={"cluster.fsync": list(FSYNCS)})
     screen = command("run", write(tmp_path, file), "--jobs", 1).out
-    assert re.search(r"usual latency.*\n.*reads +writes", screen), screen
+    assert re.search(r"latency without faults.*\n.*reads +writes", screen), screen
     assert not re.search("without a fault|whole runs", screen)
-    rows = command("compare", "--sort", "-usual latency: writes", "--json").document["table"]["rows"]
+    rows = command("compare", "--sort", "-latency without faults: writes", "--json").document["table"]["rows"]
     query = "SELECT value FROM metrics WHERE metric = 'latency_p50_ms[op=write]' ORDER BY value DESC"
     in_sql = [row["value"] for row in command("sql", "--json", query).document["rows"]]
     assert [row["values"]["latency_p50_ms[op=write]"] for row in rows] == in_sql
@@ -231,7 +231,7 @@ def test_a_closed_loop_has_the_share_of_its_time_that_was_served(tmp_path, comma
     for row in command("run", write(tmp_path, file), "--jobs", 1, "--json").document["verdict"]["table"]["rows"]:
         assert row["values"]["availability"] == pytest.approx(0.5, abs=0.01)
     table = command("compare").out.partition("whole runs")[2]
-    assert "time served" in table
+    assert "availability" in table
     assert "100%" not in table
 
 
@@ -313,7 +313,7 @@ def test_outcomes_rest_on_shared_seeds_only_if_there_are_some(repeats, shares_se
         command("run", write(tmp_path, experiment(fsync=fsync, seed=seed, repeat=repeat)), "--jobs", 1)
     notes = command("compare", "--since", "1h", "--json").document["table"]["notes"]
     (note,) = (note for note in notes if "different seeds" in note)
-    assert note.endswith("outcomes rest on the shared ones") == shares_seeds
+    assert note.endswith("outcomes use only the shared seeds") == shares_seeds
 
 
 def test_a_short_side_hides_no_fault_of_the_others(tmp_path, command):

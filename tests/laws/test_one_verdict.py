@@ -97,4 +97,4 @@ def test_a_group_that_cannot_be_compared_is_still_ok(tmp_path, monkeypatch):
     file = write(tmp_path, f"{SMALL}\nvariants: {json.dumps(variants)}\n")
     said = splitbrain("run", file, "--jobs", 1, "--json", store=tmp_path / "runs")
     assert said.code == 0
-    assert said.document["verdict"]["sentences"] == ["No verdict: 3 sides are too many; 2 are allowed."]
+    assert said.document["verdict"]["sentences"] == ["No verdict: 3 designs are too many; 2 are allowed."]

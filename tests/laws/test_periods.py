@@ -45,14 +45,14 @@ def test_the_numbers_are_those_of_sql_with_refusals_and_joined_periods(draw, cas
 @pytest.mark.smoke
 def test_the_entries_of_blocks_are_those_of_sql_on_a_few_files(tmp_path):
     found = judged(true_blocks, (0, 6), tmp_path)
-    assert found.keys() >= {"failed", "no answers", "p50", "mean rate", "by users", "overlapping", "json blocks"}
+    assert found.keys() >= {"failed", "total outage", "p50", "mean rate", "by users", "overlapping", "json blocks"}
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("first", range(0, 120, 10))
 def test_the_entries_of_blocks_are_those_of_sql_on_more_files(first, tmp_path):
     found = judged(true_blocks, range(first, first + 10), tmp_path)
-    assert found.keys() >= {"failed", "no answers", "p50", "slowest answer", "by users", "medians", "json blocks"}
+    assert found.keys() >= {"failed", "total outage", "p50", "max latency", "by users", "medians", "json blocks"}
 
 
 @pytest.mark.smoke

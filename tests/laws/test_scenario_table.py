@@ -324,7 +324,7 @@ def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
     workload = {"register": BASE["workload"]["register"] | {"rate": "10/s"}}
     file = BASE | {"cluster": {}, "workload": workload, "variants": variants, "scenarios": {"cut": cut}}
     document = splitbrain.compare(splitbrain.run(file, store=tmp_path)).to_json()
-    assert "cut at the worst place" in changed(document)
+    assert "cut at the worst target" in changed(document)
 
 
 @pytest.mark.long

@@ -61,7 +61,7 @@ def test_every_view_of_a_scenario_has_the_remedy(tmp_path):
     assert all("1 case not tested" in view for view in views)
     views.append(screen(tmp_path, "why", "@last-group", "--scenario", "two"))
     views += (failure.text for failure in ElementTree.parse(junit).iter("failure"))
-    assert ["not tested" in view and REMEDY in view and "no harm" not in view.lower() for view in views] == [True] * 5
+    assert ["not tested" in view and REMEDY in view and "no impact" not in view.lower() for view in views] == [True] * 5
     cells = json.loads(screen(tmp_path, "show", "@last-group", "--json"))["scenarios"]["cells"]
     assert [[step["outcome"] for step in cell["not_tested"]] for cell in cells] == [[], ["skipped"]]
     assert [cell["downtime_ms"] for cell in cells] == [0, 0]
@@ -106,5 +106,5 @@ def test_a_cell_is_untested_exactly_if_one_of_its_seeds_is(sides, skipped):
     for column, seeds in enumerate(columns):
         marked = [row for row in table.rows if "not tested" in row.cells[column].text]
         assert {fault for fault in FAULTS for row in marked if fault in row.title} == set().union(*seeds)
-        assert not any("no harm" in row.cells[column].text for row in marked)
+        assert not any("no impact" in row.cells[column].text for row in marked)
         assert ("not tested" in worst_cell(table, column).text) == any(seeds)

@@ -361,7 +361,7 @@ def test_old_histories_have_no_servers_also_beside_new_ones(store):
 @pytest.mark.parametrize("store", [HERE / "8cb6d9d/store"], indirect=True, ids=release)
 def test_a_group_with_scenarios_is_shown_as_its_table(store):
     table = command("show", "released-failover", store=store).out
-    assert re.search(r"down +no answers for 1\.1 s +no answers for 1 s\n( +\(14 failed\);){2}", table), table
+    assert re.search(r"down +outage for 1\.1 s +outage for 1 s\n( +\(14 failed\);){2}", table), table
     command("show", "released-failover", "--variant", "raft", "--scenario", "down", store=store)
 
 
@@ -376,9 +376,9 @@ def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
 @pytest.mark.parametrize(
     ("run_id", "kind", "text"),
     [
-        ("d86df4b9", "failed", "no answers for 2 s (54 failed; 23 slow)"),  # it had 1.5 s, and the stall apart
+        ("d86df4b9", "failed", "outage for 2 s (54 failed; 23 slow)"),  # it had 1.5 s, and the stall apart
         ("d26f46bc", "slow", "77% slow for 2 s: 160 ms"),  # it had 78%
-        ("3ae234d0", "failed", "no answers for 1.1 s (14 failed)"),
+        ("3ae234d0", "failed", "outage for 1.1 s (14 failed)"),
         ("e79973d6", "lost", "7 writes overwritten concurrently"),  # it had 4 and 3
     ],
 )

@@ -36,7 +36,7 @@ def test_an_outcome_has_the_verdict_and_the_harms_of_the_terminal(client_of, tmp
     screen = screen_of(tmp_path, f"scenarios: {{calm: [], crash: {CRASH}}}")
     ((*verdict, of_one, of_three),) = outcomes(client_of(tmp_path))
     assert re.match(r"In this run, three .* fails \d requests, not 7\d \(", verdict[0])
-    assert re.match("worst for one: .*crash.*: no answers", of_one)
+    assert re.match("worst for one: .*crash.*: outage", of_one)
     assert all(text in screen for text in verdict)
     for text in (*of_one.split(": ")[1:], *of_three.split(": ")[1:]):
         assert has_words(screen, text)
@@ -47,7 +47,7 @@ def test_an_outcome_has_the_verdict_of_the_terminal_and_the_words_of_its_worst_p
     ((*verdict, of_one, of_three),) = outcomes(client_of(tmp_path))
     assert re.match(r"In this run, three .* fails \d requests, not 7\d, and has a new leader after", verdict[0])
     assert all(text in screen for text in verdict)
-    assert re.fullmatch(r"worst for one: 2-4 s: n1 crashed: no answers for all 2 s \(7\d failed\)", of_one)
+    assert re.fullmatch(r"worst for one: 2-4 s: n1 crashed: outage for all 2 s \(7\d failed\)", of_one)
     assert of_three.startswith("worst for three: 2-4 s: n1 crashed: ")
     for text in (*of_one.split(": ")[1:], *of_three.split(": ")[1:]):
         assert text in screen
@@ -57,8 +57,8 @@ def test_each_request_adds_the_outcomes_of_some_more_groups(client_of, tmp_path,
     monkeypatch.setattr(outcome, "ENOUGH_RUNS", 1)
     for _ in range(2):
         splitbrain("run", write(tmp_path, FILE), store=tmp_path)
-    assert outcomes(client_of(tmp_path)) == [["no harm"], []]
-    assert outcomes(client_of(tmp_path)) == [["no harm"], ["no harm"]]
+    assert outcomes(client_of(tmp_path)) == [["no impact"], []]
+    assert outcomes(client_of(tmp_path)) == [["no impact"], ["no impact"]]
 
 
 def test_the_menu_of_metrics_leads_with_the_usual_ones_and_keeps_the_others(swept):

@@ -33,7 +33,7 @@ def store(tmp_path_factory):
 
 def check_periods_add_up(said, periods):
     """An outage that goes on after the heal has a part in two periods."""
-    if outage := re.fullmatch(r"no answers for (\S+ s) \((\d+) failed\)", said):
+    if outage := re.fullmatch(r"outage for (\S+ s) \((\d+) failed\)", said):
         assert f"{outage[1]} in all" in periods
         assert sum(map(int, re.findall(r"(\d+) failed", periods))) == int(outage[2])
     else:
@@ -49,7 +49,7 @@ def test_each_cell_opens_its_own_run_by_the_keyboard_on_a_phone(visit, store):
     for key, (design, scenario) in moves.items():
         page.keyboard.press(f"Arrow{key}")
         run = runs[design, scenario]
-        if scenario == "crash" and (caption := page.inner_text(".harms :focus span")) != "no harm":
+        if scenario == "crash" and (caption := page.inner_text(".harms :focus span")) != "no impact":
             said = page.get_attribute(".harms :focus .phrases", "title").partition("; ")[0]
             assert said.startswith(caption.replace("100% of", "all"))
             check_periods_add_up(said, page.inner_text(".cell:visible .harm-list"))

@@ -169,7 +169,7 @@ def starred(page, column):
 
 def test_downtime_is_shown_only_on_request_and_with_its_margin(client_of, swept_once):
     client = client_of(swept_once)
-    assert 'data-name="no answers"' in shown(client)
+    assert 'data-name="total outage"' in shown(client)
     assert 'data-name="downtime' not in shown(client) + shown(client, by="group")
     assert 'data-name="downtime (late_margin 1s)"' in shown(client, sort="downtime_ms")
     assert "downtime (late_margin 1s) against cluster.fsync" in shown(client, "/compare", y="downtime_ms")

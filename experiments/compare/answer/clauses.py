@@ -1,4 +1,4 @@
-"""Puts one finding into a clause, such as `answers reads in 1.4 ms, not 360 ms`."""
+"""Puts one finding into a clause, such as `has a median latency of 1.4 ms, not 360 ms`."""
 
 from splitbrain.experiments.compare.answer.finding import Finding
 from splitbrain.experiments.compare.sides.pairing import BASELINE
@@ -9,20 +9,20 @@ NO_VALUE = "-"
 
 # The forms of a clause. `{a}` is the baseline's value, and `{b}` the side's.
 FORMS = {
-    measures.DOWNTIME: "serves {b} of {requests} in time, not {a}",  # a downtime is quoted as the share served
-    measures.SERVED: "serves {b} of {requests} in time, not {a}",
-    measures.ANSWERED: "answers {b} of {requests}, not {a}",
+    measures.DOWNTIME: "responds to {b} of {requests} on time, not {a}",  # a downtime is quoted as the share served
+    measures.SERVED: "responds to {b} of {requests} on time, not {a}",
+    measures.ANSWERED: "responds to {b} of {requests}, not {a}",
     measures.REFUSED: "refuses {b} of {requests}, not {a}",
     measures.FAILED: "fails {b} of {requests}, not {a}",
-    measures.FINAL_OUTAGE: "never recovers, with no answers {for_users} in the last {b}",
+    measures.FINAL_OUTAGE: "never recovers from an outage {for_users} in the last {b}",
     measures.FAILOVER: "has outages of {b}, not {a}",
     measures.THROUGHPUT: "completes {b} {for_users}, not {a}",
-    measures.MEDIAN: "answers {users} in {b}, not {a}",
-    measures.TAIL: "has a p99 of {b} {for_users}, not {a}",
+    measures.MEDIAN: "has a median latency of {b} {for_users}, not {a}",
+    measures.TAIL: "has a p99 latency of {b} {for_users}, not {a}",
     measures.MEAN: "has a mean latency of {b} {for_users}, not {a}",
     measures.STALE: "has {b} stale reads {among_users}, not {a}",
 }
-RECOVERY_FORM = "recovers, while the baseline has no answers {for_users} in the last {a}"
+RECOVERY_FORM = "recovers, while the baseline has an outage {for_users} in the last {a}"
 WITHOUT_FIGURES = "is {word} in {title} {for_users}"
 ANOMALY_FORM = "has {b} {title}, not {a}"  # `has 7 lost writes, not 0`
 COUNT_FORM = "changes {title} from {a} to {b} {for_users}"  # for any other metric that is a count
@@ -30,7 +30,7 @@ OTHER_FORM = "has {title} of {b} {for_users}, not {a}"
 
 
 def clause(finding: Finding, letter: str) -> str:
-    """What the side with this letter does, such as `answers reads in 1.4 ms, not 360 ms`."""
+    """What the side with this letter does, such as `has a median latency of 1.4 ms, not 360 ms`."""
     if finding.quote:
         return finding.quote.clause
     text = _clause_on_check(finding) if finding.kind in ("check", "expect") else _clause_on_values(finding, letter)
@@ -43,13 +43,13 @@ def clause(finding: Finding, letter: str) -> str:
 
     remarks = [finding.point] if finding.point else []
     if finding.users and finding.has_others and finding.word == "worse":
-        remarks.append("others are affected too")
+        remarks.append("other users are affected too")
     return f"{text} ({'; '.join(remarks)})" if remarks else text
 
 
 def _whole_time(finding: Finding) -> str:
     if finding.is_cut:
-        return ", in the time that both sides measured"
+        return ", in the time that both designs measured"
     return "" if finding.is_calm else ", over the whole run"
 
 
@@ -72,7 +72,6 @@ def _clause_on_values(finding: Finding, letter: str) -> str:
         a=finding.texts.get(BASELINE, NO_VALUE),
         b=finding.texts.get(letter, NO_VALUE),
         title=finding.subject,
-        users=users,
         requests=users or "requests",
         for_users=f"for {users}" if users else "",
         among_users=f"among {users}" if users else "",

@@ -28,7 +28,7 @@ def client_warnings(sides: Sequence[ComparableSide], differs: Sequence[Differenc
     routings = [difference for difference in differs if _workload_key(difference.path) == "routing"]
     if routings:
         paths = listed([routing.path for routing in routings])
-        yield f"the sides' clients differ in {paths}, so a change need not come from the system"
+        yield f"the designs' clients differ in {paths}, so a change need not come from the system"
 
 
 def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> str:
@@ -44,10 +44,10 @@ def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference])
         return ""
     places = "; ".join([f"{baseline.side.title} has {_layouts_text(baseline_layouts)}", *moved])
     if paths := [difference.path for difference in differs if _workload_key(difference.path) == "client_regions"]:
-        return f"the sides' clients differ in {listed(paths)}, so a change need not come from the system: {places}"
+        return f"the designs' clients differ in {listed(paths)}, so a change need not come from the system: {places}"
     if any(difference.path.startswith("cluster.") for difference in differs):
         return f"the users moved with the servers: {places}. Set client_regions to compare the same users"
-    return f"the sides' clients are in other regions, so a change need not come from the system: {places}"
+    return f"the designs' clients are in different regions, so a change need not come from the system: {places}"
 
 
 def _layouts(runs: Sequence[StoredRun]) -> list[dict[str, float]]:

@@ -22,7 +22,7 @@ from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.text.plurals import counted
 
 VERBS: Mapping[Slot, str] = {"failed": "fails", "refused": "refuses"}
-ITEM_VERBS = {"lost": "loses", "doubled": "doubles", "overwritten": "overwrites"}
+ITEM_VERBS = {"lost": "loses", "duplicated": "duplicates", "overwritten": "overwrites"}
 
 
 def request_counts(slot: Slot, baseline: int, side: int) -> Quote | None:
@@ -45,7 +45,7 @@ def worst_outages(baseline: Totals, side: Totals) -> Quote | None:
 
 
 def _outages(baseline: Totals, side: Totals, size_ms: Callable[[UserGroup], float]) -> Quote | None:
-    """Of the users with about the largest size: `gives no answers in eu for 3 s, not 6 s`."""
+    """Of the users with about the largest size: `has a total outage of 3 s in eu, not 6 s`."""
     groups = sorted(baseline.no_answers.keys() & side.no_answers.keys())
     largest_ms = max(map(size_ms, groups), default=0)
     if largest_ms <= 0:
@@ -55,13 +55,11 @@ def _outages(baseline: Totals, side: Totals, size_ms: Callable[[UserGroup], floa
     # A side that fails more requests is not better for doing so at random.
     if (not before.median and baseline.failed > side.failed) or (not after.median and side.failed > baseline.failed):
         return None
-    whom = words.whom(users, groups).as_receivers
+    requests, where = words.whom(users, groups)
+    whom = words.spaced(f"for {requests}" if requests else "", where)
     before_text, after_text = map(_outage_text, (before, after))
-    if after.median:
-        clause = words.spaced("gives no answers", whom, f"for {after_text}, not {before_text}")
-    else:
-        clause = words.spaced("has 0 s without answers", whom) + f", not {before_text}"
-    title = words.spaced("time without answers", whom)
+    clause = words.spaced(f"has a total outage of {after_text}", whom) + f", not {before_text}"
+    title = words.spaced("total outage", whom)
     return Quote(clause, title, before_text, after_text, before.median, after.median)
 
 

@@ -22,9 +22,9 @@ from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.text.lists import listed
 from splitbrain.experiments.text.plurals import counted
 
-DUE_TO_LAG = "the machine's lag can explain a change; repeat the runs on an idle machine"
-FEW_REQUESTS = "too few requests to tell who was harmed; raise the workload's `rate`, or give it time without faults"
-ONE_SEED = "one seed can't show the noise; run with --repeat 8"
+DUE_TO_LAG = "scheduling delay can explain a change; repeat the runs on an idle machine"
+FEW_REQUESTS = "too few requests to tell who was affected; raise the workload's `rate`, or give it time without faults"
+ONE_SEED = "one seed is too few to estimate the noise; run with --repeat 8"
 
 
 def doubt_of(comparison: Comparison, *, with_seeds: bool = True) -> str:
@@ -92,7 +92,7 @@ def _doubt_on_first_leaders(part: Comparison, letter: str) -> str:
     if not any(finding.measure in (MEDIAN, TAIL, THROUGHPUT) for finding in findings_of(part, letter)):
         return ""
     regions = f"{listed(side_regions)} ({part.title(BASELINE)}: {listed(baseline_regions)})"
-    return f"the first leader fell in {regions}, which changes the latency; set `first_leader`"
+    return f"the first leader was elected in {regions}, which changes the latency; set `first_leader`"
 
 
 def _doubt_on_seeds(parts_and_letters: Sequence[tuple[Comparison, str]]) -> str:

@@ -45,7 +45,7 @@ def fabric_sentences(comparison: Comparison) -> list[str]:
     sentences = [f"In {agreeing_count} of {len(items_by_point)} cases, {fabrics} agree in everything."]
     sentences += [_sentence(point, fabrics, items_by_point[point]) for point in not_agreed[:MOST_POINTS]]
     if unstated := not_agreed[MOST_POINTS:]:
-        sentences.append(f"`--full` also has {listed(unstated)}.")
+        sentences.append(f"`--full` also shows {listed(unstated)}.")
     return sentences
 
 
@@ -142,5 +142,5 @@ def _sentence(point: str, fabrics: str, items: list[_Item]) -> str:
     claims = [f"{state} in {listing(state)}" for state in ("agree", "differ") if listing(state)]
     text = f"{fabrics} {'; they '.join(claims) or 'have nothing to compare'}"
     if left_open := listing("open"):
-        text += f"; the machine's lag leaves open {left_open}"
+        text += f"; scheduling delay makes {left_open} uncertain"
     return f"{point}: {text}." if point else f"{text[:1].upper()}{text[1:]}."

@@ -17,8 +17,8 @@ NEARLY_LARGEST = 0.8  # a change with this share of the largest may stand for it
 class Quote(NamedTuple):
     """A plain number of whole runs, of the baseline and of a side. The table above the sentence has it too."""
 
-    clause: str  # for a sentence: `gives no answers for 3 s, not 6 s (kill)`
-    title: str  # for a row that has only these figures: `time without answers (kill)`
+    clause: str  # for a sentence: `has a total outage of 3 s, not 6 s (kill)`
+    title: str  # for a row that has only these figures: `total outage (kill)`
     baseline_text: str  # `6 s`
     side_text: str  # `3 s`
     baseline_harm: float  # the figure as a number; the higher, the worse

@@ -1,6 +1,6 @@
 """What keeps a gate from passing although nothing got worse: whatever was not compared.
 
-Each such *gap* is a line of text with its remedy, such as `new lost clients with a host; run it again`.
+Each such *gap* is a line of text with its remedy, such as `new lost clients with a worker process; run it again`.
 `gaps_by_side` collects them, and each other public function looks for one kind.
 """
 
@@ -81,7 +81,7 @@ def missing_partners(
         if names := unmatched(needing_partner, partnered):
             yield (
                 f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
-                "run both sides with the same variants, scenarios and matrix"
+                "run both designs with the same variants, scenarios and matrix"
             )
 
 
@@ -89,7 +89,7 @@ def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
     """A line with the remedy for each side that had no users for some of its time."""
     for side, runs in sides:
         if any(run.summary and run.summary.lost_clients for run in runs):
-            yield f"{side.title} lost clients with a host; run it again"
+            yield f"{side.title} lost clients with a worker process; run it again"
 
 
 def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> Iterator[str]:
@@ -99,7 +99,7 @@ def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> I
         if any(run.summary and has_large_lag(run.summary) for run in runs):
             late.append(side.title)
     if late:
-        yield f"the machine was late for {listed(late)}; repeat that on an idle one"
+        yield f"the machine was overloaded for {listed(late)}; repeat those runs on an idle machine"
     elif explains_change:
         yield DUE_TO_LAG
 
@@ -124,14 +124,14 @@ def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]
     if any(map(has_unequal_times, pairs)):
         yield (
             f"the faults differ{where}, so only the shorter one's length is compared; "
-            "give both sides the same `scenarios.longest_wait` and steps"
+            "give both designs the same `scenarios.longest_wait` and steps"
         )
     elif pairs and all(map(_are_schedules_of_designs, pairs)):
-        yield f"the faults differ{where}, so each side is judged under its own steps"
+        yield f"the faults differ{where}, so each design is evaluated under its own steps"
     elif pairs:
         has_places = any(run.plan.scenario and run.plan.scenario.place for pair in pairs for run in pair.a)
         hint = " (`$delay` follows the workloads' `timeout`)" if has_places else ""
-        yield f"the faults differ{where}; give both sides the same steps{hint}"
+        yield f"the faults differ{where}; give both designs the same steps{hint}"
 
 
 def _are_schedules_of_designs(pair: Matched) -> bool:
@@ -150,7 +150,7 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
     for side, other in zip(sides, reversed(sides), strict=True):
         lacking = {row.name for row in rows if not (row.counts_a if side.letter == BASELINE else row.counts_b)}
         if names := sorted(lacking - ONLY_ON_TROUBLE):
-            yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
+            yield f"{side.title} was not checked for {listed(names, most=2)}; give both designs the same `check`"
         if names := sorted(lacking & ONLY_ON_TROUBLE):
             yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
 
@@ -178,7 +178,7 @@ def missing_final_reads(sides: Sequence[Side], pair: Matched, metrics: Sequence[
     if any(has_final) or any(MetricName.parse(name).metric in LOSSES for name in metrics):
         for side, was_read in zip(sides, has_final, strict=True):
             if not was_read:
-                yield f"{side.title} has no final reads, so losses are not compared; run it with `final: {{}}`"
+                yield f"{side.title} has no final reads, so data loss is not compared; run it with `final: {{}}`"
 
 
 def missing_deliveries(baseline: Side, side: Side, pair: Matched, tables: Mapping[str, Table]) -> Iterator[str]:
@@ -201,7 +201,7 @@ def unmeasured_faults(
             is_side_short |= _misses_fault(side_tables, baseline_tables)
     for title, is_short in ((baseline.title, is_baseline_short), (side.title, is_side_short)):
         if is_short:
-            yield f"{title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
+            yield f"{title} is too short for the other design's faults; give both the same `duration` and `warm_up`"
 
 
 def _misses_fault(side: Sequence[Table], other: Sequence[Table]) -> bool:

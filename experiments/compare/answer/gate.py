@@ -54,7 +54,7 @@ def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None
     if baseline := comparison.split_baseline:
         raise BadRequest(
             f"the baseline {baseline} has several designs that the other runs don't match, and a gate needs one; "
-            "run both sides with the same variants and matrix, name one design as the baseline, or add --pool"
+            "run both designs with the same variants and matrix, name one design as the baseline, or add --pool"
         )
     lacks_evidence = any(verdict.lacks_evidence for verdict in verdicts_of(comparison))
     gate = _decided(comparison, fail_on, options or Options())
@@ -87,7 +87,7 @@ def _decided(comparison: Comparison, fail_on: str, options: Options) -> Gate:
     if open_titles or any(verdict.has_too_few_seeds for verdict in verdicts):
         whether = f"whether {listed(list(dict.fromkeys(open_titles)) or ['anything'])} {verb}"
         reasons.append(
-            f"too few runs to decide {whether}; run each side with the same {advised_seeds(comparison)} seeds"
+            f"too few runs to decide {whether}; run each design with the same {advised_seeds(comparison)} seeds"
         )
         command = command_for_more_seeds(comparison, fail_on, options)
     return Gate("undecided", ". Also, ".join(reasons), command=command) if reasons else _pass(comparison, verb)

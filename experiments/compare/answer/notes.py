@@ -68,7 +68,7 @@ def notes_on_scenarios(parts: Iterable[Mapping[str, Matched]]) -> Iterator[str]:
                 scenarios = filter(None, (scenario_of(run.plan) for run in runs))
                 counts.add(len({scenario.selector for scenario in scenarios}))
     for count in sorted(counts - {0, 1}):
-        yield f"a seed's values are means over {count} scenarios or places; each may change differently"
+        yield f"a seed's values are means over {count} scenarios or targets; each may change differently"
 
 
 def _differ_in_times(runs: Sequence[StoredRun], *, by_scenario: bool) -> bool:
@@ -95,7 +95,7 @@ def _notes_on_seeds(baseline: Side, side: Side, matched: Matched) -> Iterator[st
     if not matched.paired and max(len(baseline_seeds), len(side_seeds)) > 1:
         both = f"{baseline.title} and {side.title}"
         shared = "too few seeds" if baseline_seeds & side_seeds else "no seed"
-        yield f"{both} share {shared}, so runs can't be paired; with the same seeds fewer would do"
+        yield f"{both} share {shared}, so runs can't be paired; with the same seeds, fewer runs are needed"
 
 
 def _notes_on_partners(
@@ -108,7 +108,7 @@ def _notes_on_partners(
         unmatched_runs = [run for run in this.runs if point_name(run.plan) in unmatched_points]
         named_runs += len(unmatched_runs)
         if any(run.origin.run in in_cells for run in unmatched_runs):
-            yield "where the places of a scenario differ, the shared and the worst ones are compared"
+            yield "where the targets of a scenario differ, the shared and the worst ones are compared"
         left_out_runs = [run for run in unmatched_runs if run.origin.run not in in_cells]
         if left_out_points := unmatched(left_out_runs, ()):
             yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(left_out_points)}"

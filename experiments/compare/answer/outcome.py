@@ -246,9 +246,9 @@ def _clauses_on_unknowns(parts: Sequence[Comparison], letter: str, voting_rows: 
     yield from _clause_on_open_rows(unknown)
     for part in parts:
         for finding in unjudged_latencies(part, letter):
-            yield f"{part.title(letter)} {clause(finding, letter)}; `--metric {finding.metric}` judges that"
+            yield f"{part.title(letter)} {clause(finding, letter)}; `--metric {finding.metric}` compares that"
     if not _metric_words(parts, letter):
-        yield "no metric has a value on both sides"
+        yield "no metric has a value for both designs"
 
 
 def _unknown_checks(parts: Sequence[Comparison], letter: str) -> Iterator[JudgedRow]:

@@ -1,7 +1,7 @@
 """Finds a quote for each finding: a plain number of whole runs that shows the same change.
 
 For example, a test finds more downtime under the scenario `kill`, where users get no answers for 3 s with the baseline
-and for 6 s with the side. The quote is then `gives no answers for 6 s, not 3 s (kill)`. A harm that only came at
+and for 6 s with the side. The quote is then `has a total outage of 6 s, not 3 s (kill)`. A harm that only came at
 another time would look like a difference in a single period, so no number is of one. A quote only changes the wording:
 the tests alone decide whether there is a change, and in which direction.
 """

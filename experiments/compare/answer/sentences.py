@@ -1,6 +1,6 @@
 """Puts verdicts into a few fixed forms of sentence.
 
-For example: `new is a trade-off against old: it answers reads in 1.4 ms, not 360 ms; but it loses 7 writes, not 0.`
+For example: `new is a trade-off against old: it completes 90/s, not 48/s; but it loses 7 writes, not 0.`
 Each clause states one finding, with the side's value and the baseline's. Screens show the sentence only if there are
 two sides. With more they show a table, and the sentences are only in the JSON.
 """
@@ -65,11 +65,11 @@ def _sentence_without_findings(verdicts: Sequence[SideVerdict]) -> str:
     if first.outcome == "identical":
         return f"{sides} are identical: the same runs, bit for bit."
     if first.outcome == "same":
-        return f"No difference that matters was found between {sides}."
+        return f"No difference above the threshold was found between {sides}."
     if all(verdict.is_identical for verdict in verdicts):
         return f"{sides} are identical as far as they were compared."
     if not any(verdict.may_be_worse or verdict.not_compared for verdict in verdicts):
-        return f"These runs rule out a loss that matters, but not every difference between {sides}."
+        return f"These runs rule out a regression above the threshold, but not every difference between {sides}."
     return f"These runs don't show whether {sides} differ."
 
 
@@ -90,7 +90,7 @@ def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
 
 
 def _clauses(verdict: SideVerdict, most: int) -> str:
-    """What follows the `it` of a sentence: `answers in 1.4 ms, not 360 ms; but it loses 7 writes, not 0`."""
+    """What follows the `it` of a sentence: `completes 90/s, not 48/s; but it loses 7 writes, not 0`."""
     before_but, after_but = halves(verdict, most)
     text = ", and ".join(clause(finding, verdict.of) for finding in before_but)
     if after_but:

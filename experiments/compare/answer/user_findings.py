@@ -85,7 +85,7 @@ class _Move(NamedTuple):
         return abs(side.median - baseline.median) if baseline and side else 0
 
     def is_of_few_answers(self, column: int) -> bool:
-        """Whether it is a median latency of users of whom most got no answer on one side. It then describes few."""
+        """Whether it is a median latency of users of whom most got no response on one side. It then describes few."""
         spreads = (self.row.spreads[0], self.row.spreads[column])
         return self.measure is MEDIAN and any(spread and spread.median == inf for spread in spreads)
 

@@ -42,8 +42,7 @@ from splitbrain.experiments.results.overview.readings import ANSWERED, ELECTIONS
 from splitbrain.experiments.results.overview.results import TWO_LEADERS
 from splitbrain.experiments.results.store import StoredRun, Summary
 
-SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99", SLOWEST: "slowest answer"}
-TIME_SERVED = "time served"
+SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99", SLOWEST: "max latency"}
 SLOWEST_FACTOR = 2  # the p99 hides an answer that took more than this many times as long
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 
@@ -112,9 +111,9 @@ def _columns_of_users(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     yield from _two_leaders_column(rows)
     yield from _elections_column(rows)
     if not has_blocks(rows):
-        yield from _grouped("usual latency", by_users(P50, rows), rows)
+        yield from _grouped("latency without faults", by_users(P50, rows), rows)
         if has_closed_loop:
-            yield from _grouped("usual throughput", by_users(THROUGHPUT, rows, labels=("workload",)), rows)
+            yield from _grouped("throughput without faults", by_users(THROUGHPUT, rows, labels=("workload",)), rows)
 
 
 def _p99_hides_slow_answers(summary: Summary) -> bool:
@@ -163,10 +162,10 @@ def metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
 
 def _title(name: str, rows: Sequence[DesignRow]) -> str:
     plans = [run.plan for run in runs_in(rows)]
-    if name == ANSWERED and has_only_closed_loops(plans):
-        return "lowest time served" if has_scenarios(rows) else TIME_SERVED
     if name == ANSWERED and has_scenarios(rows):
         return "lowest availability"
+    if name == ANSWERED and has_only_closed_loops(plans):
+        return "availability"
     if name in SHORT_TITLES:
         return SHORT_TITLES[name]
     whole_title = with_margin(title_of(name), name, plans)

@@ -25,7 +25,7 @@ def _legend(comparison: Comparison, rows: Sequence[DesignRow]) -> list[str]:
     """The phrases that say how to read the table, and what holds for all its rows."""
     phrases = []
     if has_scenarios(rows):
-        phrases.append("each value is that of the worst scenario, unless it is without a fault")
+        phrases.append("each value is from the worst scenario, unless its title says without a fault")
     if any(row.seeds > 1 for row in rows):
         phrases.append("medians over the seeds")
     passed = passed_checks(rows)
@@ -60,7 +60,7 @@ def _doubts(comparison: Comparison, rows: Sequence[DesignRow], *, has_outcomes: 
     yield filtered_line(rows)
     if len({frozenset(run.plan.seed for run in row.runs) for row in rows}) > 1:
         has_shared_seeds = any(metric.pairs for part in comparison.parts for metric in part.metrics)
-        yield f"{OTHER_SEEDS}; outcomes rest on the shared ones" if has_shared_seeds and has_outcomes else OTHER_SEEDS
+        yield f"{OTHER_SEEDS}; outcomes use only the shared seeds" if has_shared_seeds and has_outcomes else OTHER_SEEDS
     yield from _not_run_lines(rows)
 
     letters_with_other_faults = {letter for part in comparison.parts for letter in part.unequal}
@@ -82,7 +82,7 @@ def filtered_line(rows: Sequence[DesignRow]) -> str:
     partial = [row for row in rows if row.filtered_out]
     if not partial:
         return ""
-    return f"the filters left out some runs of {_listed_titles(partial)}; the values of the rest may flatter a design"
+    return f"the filters left out some runs of {_listed_titles(partial)}; the rest may make a design look better"
 
 
 def _not_run_lines(rows: Sequence[DesignRow]) -> Iterator[str]:

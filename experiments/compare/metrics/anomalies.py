@@ -28,7 +28,10 @@ class ItemHarm(NamedTuple):
 
     @property
     def fate(self) -> str:
-        return "overwritten" if self.is_overwritten else self.kind
+        """The word for it in titles."""
+        if self.is_overwritten:
+            return "overwritten"
+        return "duplicated" if self.kind == "doubled" else self.kind
 
 
 class AnomalyKind(NamedTuple):

@@ -93,9 +93,9 @@ def _classified(metric: MeasuredMetric, *, p_holm: float, alpha: float) -> Metri
         if effect >= metric.least:
             return replace(row, word=direction(row, estimated))
         if is_interval_within_least:
-            note = f"it differs, by less than the {least_text(row)} that matters"
+            note = f"it differs by less than the threshold of {least_text(row)}"
             return replace(row, word="no detectable change", note=row.note or note)
-        note = f"it differs; whether by the {least_text(row)} that matters is open"
+        note = f"it differs, but perhaps by less than the threshold of {least_text(row)}"
         needed = _seeds_needed(estimated, [least], seeds=seeds, alpha=alpha)
         return replace(row, word="too few runs to say", needed=needed, note=row.note or note)
 
@@ -123,7 +123,7 @@ def _seeds_needed(estimated: Estimate, changes: Sequence[float], *, seeds: int, 
 def _with_untested_evidence(row: MetricRow, metric: MeasuredMetric, word: Word) -> MetricRow:
     """Add what the runs show even if the test is not significant. `word` is the direction of the change."""
     if metric.is_counterexample and row.word != word:
-        note = joined_notes("0 in every run of one side, so it counts like a check", metric.row.note)
+        note = joined_notes("0 in every run of one design, so it counts like a check", metric.row.note)
         return replace(row, word=word, needed=None, note=note)
     if metric.is_large and row.word in UNDECIDED:
         return replace(row, looks=word, note=metric.row.note)

@@ -81,7 +81,7 @@ def measured_values(
     if has_same_values and is_identical(matched):
         return _untested(replace(row, word="identical", low=1.0 if row.ratio else None, high=row.ratio, note=""))
     if _is_open_ended(spread_a, spread_b, estimated, least=least):
-        return _untested(replace(row, p=None, note="a lower bound leaves the change open"))
+        return _untested(replace(row, p=None, note="a lower bound makes the change uncertain"))
     if _never_occurs(metric, per_seed, estimated):
         return _untested(replace(row, word="no detectable change", p=None))
 
@@ -161,9 +161,9 @@ def _not_compared(row: MetricRow, matched: Matched) -> MetricRow:
     """The row of a metric that has no value on one side, or in no pair of partner runs."""
     runs = (*matched.a, *matched.b)
     if row.a is None and row.b is None:
-        note = "neither side has a value"
+        note = "neither design has a value"
     elif row.a is None or row.b is None:
-        note = "only one side has a value"
+        note = "only one design has a value"
     else:
         note = "the runs that have a value are not partners"
     for run in runs:

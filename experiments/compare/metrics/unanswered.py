@@ -74,7 +74,7 @@ def with_unanswered(row: MetricRow, matched: Matched, titles: Mapping[str, str])
 
     baseline, side = titles.get(BASELINE, BASELINE), titles.get(row.of, row.of)
     of_baseline, of_side = share_text(1 - share_a, PRECISE), share_text(1 - share_b, PRECISE)
-    note = f"only answered operations count: {of_baseline} got no answer on {baseline}, {of_side} on {side}"
+    note = f"only answered operations count: {of_baseline} got no response on {baseline}, {of_side} on {side}"
     return replace(row, note=joined_notes(row.note, note))
 
 

@@ -60,7 +60,7 @@ def _rows(letter: str, matched: Matched) -> Iterator[JudgedRow]:
 
 
 def _verdicts_by_name(runs: Sequence[StoredRun]) -> dict[tuple[_Kind, str], list[tuple[int, Valid]]]:
-    """For each checker and expectation, the seed and the verdict of each run that has it."""
+    """For each checker and expectation, the seed and the result of each run that has it."""
     verdicts: dict[tuple[_Kind, str], list[tuple[int, Valid]]] = {}
     for run in runs:
         if run.summary is None:

@@ -155,7 +155,7 @@ def _index_by_runs(sides: Sequence[Runs], selected: Sequence[StoredRun], paths: 
 
 def _no_such_side(baseline: str, sides: Sequence[Runs]) -> BadRequest:
     hint = did_you_mean(baseline, name_sides(sides).titles)
-    return BadRequest(f"--baseline {baseline}: no side is called so; {hint}")
+    return BadRequest(f"--baseline {baseline}: no design has this name; {hint}")
 
 
 def lost_among(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) -> list[str]:
@@ -264,5 +264,5 @@ def _baseline_from_store(store: Path, baseline: str, sides: Sequence[Runs]) -> R
     comparable = [run for run in candidates if (run.plan.experiment, run.plan.fabric) in experiments_and_fabrics]
     if not comparable:
         experiments = ", ".join(sorted({run.plan.experiment for run in candidates}))
-        raise BadRequest(f"--baseline {baseline}: it holds {experiments}, and no run to hold these against")
+        raise BadRequest(f"--baseline {baseline}: it holds {experiments}, and no run to compare these with")
     return Runs(baseline, comparable)

@@ -88,10 +88,10 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
             refuse_unfinished(side.runs, side.name)
         name = sides[0].name if sides else "nothing"
         raise BadRequest(
-            f"a comparison takes two sides, and there is {name} alone; name another run or group, or --group-by"
+            f"a comparison needs two designs, but there is only {name}; name another run or group, or --group-by"
         )
     if len(sides) > MOST_SIDES:
-        raise BadRequest(f"{len(sides)} sides are too many; {MOST_SIDES} are allowed")
+        raise BadRequest(f"{len(sides)} designs are too many; {MOST_SIDES} are allowed")
     return [_ready(letter, given) for letter, given in zip(LETTERS, sides, strict=False)]
 
 
@@ -116,7 +116,7 @@ def refuse_unfinished(runs: Sequence[StoredRun], name: str | None = None) -> Non
         return
     state = "is still running" if any(run.state == "running" for run in runs) else "was cut off"
     details = "; ".join(dict.fromkeys((lost[0], lost[-1])))  # the last line counts the runs without a folder
-    raise BadRequest(f"the group {state}, and has only one side to compare: {details}")
+    raise BadRequest(f"the group {state}, and has only one design to compare: {details}")
 
 
 def _ready(letter: str, given: Runs) -> ComparableSide:

@@ -61,7 +61,7 @@ def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]
     """Point -> letter -> runs: the worst place of each side, in the cells where one of them has no partner.
 
     If a kill hurts one side most in eu-west-1, where the other has no server, that place would not be judged. So the
-    point `kill at the worst place` compares it with the other side's worst place.
+    point `kill at the worst target` compares it with the other side's worst place.
     """
     run_by_id = {run.origin.run: run for _, runs in sides for run in runs}
 
@@ -75,7 +75,7 @@ def worst_places(sides: Sequence[ComparableSide], tables: Mapping[str, Survival]
             continue
         shared_places = {place.name for place in baseline_cell.places} & {place.name for place in side_cell.places}
         if baseline_worst.name not in shared_places or side_worst.name not in shared_places:
-            point = f"{name} at the worst place"
+            point = f"{name} at the worst target"
             points.setdefault(point, {})[letter] = match(runs_at(baseline_worst), runs_at(side_worst))
     return points
 

@@ -49,7 +49,7 @@ from splitbrain.experiments.results.store.lag import (
     with_lag_bound,
 )
 
-MAY_BE_LAG = "may be due to the machine's lag"
+MAY_BE_LAG = "may be due to scheduling delay"
 LEAST_KEPT = 0.25  # the share of a difference that must remain beside its ratio; values near 0 can have any ratio
 EQUAL_LAG_FACTOR = 2  # the factor within which the handlers of two sides count as equally late
 

@@ -3,7 +3,7 @@
 To compare changes of different measures, each has a function that turns a value into a *level*; higher is worse. A
 change of one level is large. These are all one level worse:
 
-    share served   from 100% to 90%
+    on time        from 100% to 90%
     latency p50    from 100 to 150 ms
     latency p99    from 100 to 300 ms
     throughput     from 150/s to 100/s
@@ -32,16 +32,16 @@ class Measure(NamedTuple):
     least: float  # the smallest change that matters in joined windows, in levels
 
     def text(self, value: float) -> str:
-        return "no answer" if value == inf else short_value(self.metric, value)
+        return "no response" if value == inf else short_value(self.metric, value)
 
 
 DOWNTIME = Measure("downtime_ms", "downtime_ms", "downtime", lambda ms: 2 * sqrt(max(0, ms) / 1_000), 0.2)
-SERVED = Measure("served_share", "availability", "share served", lambda share: -10 * share, 0.05)
+SERVED = Measure("served_share", "availability", "percentage on time", lambda share: -10 * share, 0.05)
 # A late answer is downtime too, but better than none.
-ANSWERED = SERVED._replace(name="answered_share", title="share answered")
+ANSWERED = SERVED._replace(name="answered_share", title="percentage answered")
 # The two ways to get no answer. They are told apart only where something is refused.
-REFUSED = ANSWERED._replace(name="refused_share", title="share refused", level=lambda share: 10 * share)
-FAILED = REFUSED._replace(name="failed_share", title="share failed")
+REFUSED = ANSWERED._replace(name="refused_share", title="percentage refused", level=lambda share: 10 * share)
+FAILED = REFUSED._replace(name="failed_share", title="percentage failed")
 # The cluster's own time, which clients' timeouts may hide. It has one value in a run, and is no cell of users.
 FAILOVER = DOWNTIME._replace(name="outage_ms", title="outages of the cluster")
 # The time without answers that lasts until the run ends.

@@ -110,7 +110,7 @@ def tables_of(
                 errors.append(error)
     if not errors:
         return tables, []
-    return tables, [f"the users of {counted(len(errors), 'run')} are not judged: {errors[0]}"]
+    return tables, [f"the users of {counted(len(errors), 'run')} are not compared: {errors[0]}"]
 
 
 def _faults(evidence: Evidence) -> list[FaultSpan]:

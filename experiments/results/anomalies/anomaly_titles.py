@@ -64,7 +64,7 @@ TOPICS = {
     "reordered": "messages are out of order",
     "not-replicated": "a write never reached a server",
     "back-too-early": "a server claimed too early to have caught up",
-    "liveness": "healthy servers did not answer",
+    "liveness": "healthy servers did not respond",
     "stable leader": "a healthy leader was replaced",
     "leader completeness": "a new leader lacks a committed entry",
     "log matching": "two logs contradict each other",

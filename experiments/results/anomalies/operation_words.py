@@ -39,7 +39,7 @@ def in_words(one: Operation, *, keys: Collection[str] = (), elements: Collection
         return one_line(f"{action}, failed" if one.function == "txn" else f"{one.function} {_value(value)} failed")
     if one.outcome == "ok":
         return one_line(action)
-    return one_line(f"{action}, {'no answer' if one.error in (None, *WITHOUT_REPLY) else _value(one.error)}")
+    return one_line(f"{action}, {'no response' if one.error in (None, *WITHOUT_REPLY) else _value(one.error)}")
 
 
 def _action(operation: Operation, elements: Collection[Any]) -> str:

@@ -18,7 +18,7 @@ def failed_final_reads_note(run: Recording) -> str:
     errors: Counter[str] = Counter()
     for server, attempts in failed.items():
         reads.update((server, read.node, read.function, read.key, repr(read.value)) for read in attempts)
-        errors.update(read.error or "no answer" for read in attempts if read.ended_ns is not None)
+        errors.update(read.error or "no response" for read in attempts if read.ended_ns is not None)
     subject = "the final read" if len(reads) == 1 else f"all {len(reads):,} final reads"
     error, _ = errors.most_common(1)[0]
     return f"{subject} at {run.topology.names(sorted(failed))} failed ({one_line(error)})"

@@ -61,7 +61,7 @@ def judge_run(
     A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
     every other one must find the run valid. If a step was not tested, or an operator's command was not
     carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
-    If a lost host took clients with it, `clients` is unknown, and so is every expectation that would pass.
+    If a lost worker process took clients with it, `clients` is unknown, and so is every expectation that would pass.
 
     Args:
         known: verdicts of checkers that have judged already.
@@ -191,9 +191,7 @@ def _untested(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict])
 def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:
     """Mark these verdicts as the stored ones, with a note that gives the reason."""
     names = [name for name in names if name in (recording.stored_verdicts or ())]
-    notes = [
-        f"{name}: the stored verdict, since {reason}; --trust executes the code and checks again" for name in names
-    ]
+    notes = [f"{name}: the stored result, since {reason}; --trust executes the code and checks again" for name in names]
     return msgspec.structs.replace(judged, stored=(*judged.stored, *names), notes=(*judged.notes, *notes))
 
 
@@ -225,7 +223,9 @@ def _why_unusable(run: expect.GroupRun, no_value: Mapping[str, str]) -> dict[str
         if why_bound := why_only_a_bound(name, run.metrics):
             is_lag = ends is not None and bool(ends.bound)
             reasons[name] = (
-                "may be all lag: the machine was too small" if is_lag else f"is only a lower bound: {why_bound}"
+                "may be only scheduling delay: the machine was too small"
+                if is_lag
+                else f"is only a lower bound: {why_bound}"
             )
         elif ends:
             reasons[name] = f"is {ends.text}: the machine was too small to tell more"
@@ -325,7 +325,7 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
     reason = why_unanswered(line, group) or _reason(line, relevant if holds == "unknown" else ())
     lost = [client for _, summary in meant for client in summary.lost_clients]
     if holds == "unknown" and reason is msgspec.UNSET and lost:
-        reason = f"it rests on a run with {loss_text(lost)}"
+        reason = f"it depends on a run with {loss_text(lost)}"
     right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
     return GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right)
 

@@ -34,7 +34,8 @@ def lost_clients_verdict(lost: Sequence[LostClient], topology: Topology) -> Verd
     """The unknown verdict that keeps such a run from being ok, even if it has no expectation."""
     clients = len(topology.clients)
     who = "all clients" if len(lost) == clients else f"{len(lost)} of {clients} client nodes"
-    return Verdict(valid="unknown", checked=0, reason=f"a lost host took {who} with it at {_first_time(lost)}")
+    reason = f"a lost worker process took {who} with it at {_first_time(lost)}"
+    return Verdict(valid="unknown", checked=0, reason=reason)
 
 
 def loss_text(lost: Sequence[LostClient]) -> str:

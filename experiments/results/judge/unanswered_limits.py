@@ -26,8 +26,8 @@ def why_unanswered(line: expect.Expectation, runs: Sequence[expect.GroupRun]) ->
     effect = "which counts as too slow" if holds is False else "which may be too many"
     if holds == "unknown" and any(run.without_lag for run in unmet):
         effect = "perhaps because the machine was too small"
-    remedy = f"`{percentile._replace(of_answers=True)}` limits only the answers"
-    return f"{requests}{where} got no answer, {effect} ({remedy})"
+    remedy = f"`{percentile._replace(of_answers=True)}` limits only the answered requests"
+    return f"{requests}{where} got no response, {effect} ({remedy})"
 
 
 def _is_about(line: expect.Expectation, run: expect.GroupRun) -> bool:

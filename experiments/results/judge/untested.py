@@ -31,10 +31,10 @@ from splitbrain.experiments.text.node_ranges import with_ranges
 Gaps: TypeAlias = dict[str, dict[str, bool]]
 """A clause -> the name of a server or function for its `{}`, or "" -> whether the clause is true."""
 
-IDLE = "{} answered no request"
+IDLE = "{} responded to no request"
 ONLY_ERRORS = "{} replied only with errors"
-EARLY = "{} answered nothing after the first write"
-SILENT = "{} answered nothing after restarting"
+EARLY = "{} responded to nothing after the first write"
+SILENT = "{} responded to nothing after restarting"
 ALL_SILENT = "no request was answered after {} restarted"
 RESTARTING = "{} did not finish restarting"
 BLIND = "no read at {} saw a change"

@@ -11,7 +11,7 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.leadership import ALL, Belief, beliefs
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 
-SECOND_LEADER = "{} was a second leader, but served no request"
+SECOND_LEADER = "{} was a second leader, but responded to no request"
 
 _Served: TypeAlias = Callable[[NodeId, int, int], bool]
 """Whether a server served an operation that was sent from one time until before another, in ns."""

@@ -119,7 +119,7 @@ def needs_own_model(name: str, run: Recording, views: Mapping[str, Recording]) -
 
 def stored_verdict(name: str, run: Recording) -> Verdict:
     """The verdict that a stored run got when it ended; unknown if it got none."""
-    reason = "the run has no stored verdict, and checking it executes Python files that it names; add --trust"
+    reason = "the run has no stored result, and checking it executes Python files that it names; add --trust"
     verdict: Verdict = (run.stored_verdicts or {}).get(name) or Verdict(valid="unknown", checked=0, reason=reason)
     return verdict
 

@@ -38,7 +38,8 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
         unanswered = metrics.get(f"unanswered{metric.labels}")
         if metric.name.startswith("latency_") and unanswered and not metric.of_answers:
             or_unsent = ", or found no free client" if unsent else ""
-            yield f"this leaves out {counted(round(unanswered), 'operation')} that got no answer or an error{or_unsent}"
+            operations = counted(round(unanswered), "operation")
+        yield f"this leaves out {operations} that got no response or an error{or_unsent}"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
@@ -51,10 +52,10 @@ def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = 
     note = f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations"
     if effects and effects.errors is not None:
         errors = effects.errors
-        no_answer = "got no answer"
+        no_answer = "got no response"
     else:  # the errors were not counted
         errors = {}
-        no_answer = "got no answer or an error"
+        no_answer = "got no response or an error"
     if not errors and not unsent:
         return f"{note}, which {no_answer}"
     clauses = [f"{count:,} ended with {_error_words(error)}" for error, count in errors.items()]

@@ -43,3 +43,8 @@ def cell_of(metric: str, values: OverSeeds | None) -> VariantCell:
         return VariantCell("")
     number = partial(short_value, metric)
     return VariantCell(values.median_text(number), values.short_spread_text(number))
+
+
+def mark_text(mark: str) -> str:
+    """A mark as people read it. JSON has `probably worse` for `likely worse`."""
+    return mark.replace("probably", "likely")

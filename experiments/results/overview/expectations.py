@@ -21,7 +21,7 @@ from splitbrain.experiments.measure.metric_titles import labels_text, title_of
 _RELATIONS = {">=": "is at least", "<=": "is at most", ">": "is above", "<": "is below", "==": "is", "!=": "is not"}
 _SUBJECTS = {
     "unknown_outcomes": "the number of unknown outcomes",  # its title alone would read as a verdict
-    "stale_reads_share": "share of stale reads",
+    "stale_reads_share": "percentage of stale reads",
 }
 
 
@@ -95,5 +95,5 @@ def _term_words(term: Number | Reference) -> str:
     if term.labels:
         words += f" ({labels_text(term.labels[1:-1])})"
     if term.of_answers:
-        words += " of the answers"
+        words += " of answered requests"
     return f"{words} of {term.variant}" if term.variant else words

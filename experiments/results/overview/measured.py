@@ -33,7 +33,7 @@ def value_words(line: Expected) -> str:
         return _side_words(line.value, partial(number_text, digits=PRECISE))
     left = _side_words(line.value, partial(_amount_text, claim.left, claim.right))
     if line.right is msgspec.UNSET:
-        return f"{left} of the answers" if line.holds is False and line.reason else left
+        return f"{left} of answered requests" if line.holds is False and line.reason else left
     right = _side_words(line.right, partial(_amount_text, claim.right, claim.left))
     left_without_runs, _, _ = left.partition(" in ")  # both sides end in the number of runs, and once is enough
     return f"{left_without_runs} against {right}"

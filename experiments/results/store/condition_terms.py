@@ -70,7 +70,7 @@ def check_structure(condition: str) -> None:
     unclosed: list[Token] = []
     for token in tokens:
         if token[0] in ("'", '"'):
-            raise BadRequest(f"the quote {_place(token)} is never closed; add a {token[0]} after the text")
+            raise BadRequest(f"the quote {_place(token)} is never closed; add a {token[0]} after the string")
         if token[0] in ("(", "["):
             unclosed.append(token)
         elif token[0] in (")", "]") and not (unclosed and unclosed.pop()[0] + token[0] in ("()", "[]")):

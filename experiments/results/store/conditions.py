@@ -280,4 +280,4 @@ def _check_quotes(term: str) -> None:
     if comparison := WITH_EXPONENT.fullmatch(term):
         column = comparison["column"].lower()
         if column in RUNS and RUNS[column].kind == "VARCHAR":
-            raise BadRequest(f"{column} is a text, which needs single quotes: '{comparison['value']}'")
+            raise BadRequest(f"{column} is a string, which needs single quotes: '{comparison['value']}'")

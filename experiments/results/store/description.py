@@ -114,7 +114,7 @@ def read_description(folder: Path | str) -> Description:
     plan, summary = checksums.read(folder, PLAN, listed), checksums.read(folder, SUMMARY, listed)
     if plan is None:
         if summary is None:
-            raise StoreError(f"{folder} is no run folder: it has no {PLAN}")
+            raise StoreError(f"{folder} is not a run folder: it has no {PLAN}")
         raise DamagedRun(Path(folder, PLAN), MISSING)
     _check_format(folder, PLAN, plan)
     if summary is not None:
@@ -138,8 +138,8 @@ def _check_format(folder: Path | str, name: str, data: bytes) -> None:
         raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
     if stored > FORMAT:
         raise StoreError(
-            f"{folder} is no run folder that this splitbrain can read: format {stored} is newer than this splitbrain's "
-            f"({FORMAT}), or {name} is damaged; upgrade splitbrain, or copy the run again"
+            f"{folder} is not a run folder that this splitbrain can read: format {stored} is newer than this "
+            f"splitbrain's ({FORMAT}), or {name} is damaged; upgrade splitbrain, or copy the run again"
         )
     if message := too_new(defaults):
         raise StoreError(f"{folder} can't be read: {message}")
@@ -161,7 +161,7 @@ def _compare(folder: Path | str, planned: _Plan, summary: bytes, verdicts: bytes
         if in_plan != in_summary:
             raise DamagedRun(Path(folder), f"{PLAN} has {name} {in_plan!r}, and {SUMMARY} has {in_summary!r}")
     if verdicts is not None and decoded(folder, VERDICTS, verdicts, dict) != ended.verdicts:
-        raise DamagedRun(Path(folder), f"{SUMMARY} and {VERDICTS} have different verdicts")
+        raise DamagedRun(Path(folder), f"{SUMMARY} and {VERDICTS} have different check results")
 
 
 def check_keys(file: Path, data: bytes, value: object) -> None:

@@ -76,7 +76,7 @@ def why_of_group(line: expect.Expectation) -> str:
     """Why a line that takes several runs to judge selects none, with the remedy."""
     if line.share is not None:
         ending = "in some run" if line.share == 0 else f"in {line.share * 100:g}% of runs"
-        return f"`{ending}` judges a group, but a condition selects single runs; leave it out"
+        return f"`{ending}` applies to a group, but a condition selects single runs; leave it out"
     first = line.references[0]
     return (
         "a variant before a metric compares runs, but a condition selects single runs; to select, write "

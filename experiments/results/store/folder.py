@@ -277,9 +277,9 @@ def read_run(path: Path) -> StoredRun:
 
             plan = upgraded_plan(plan, description.plan)
     except OSError as error:
-        raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
+        raise StoreError(f"{path} is not a run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
-        raise StoreError(f"{path} is damaged, or no run folder that this splitbrain can read: {error}") from error
+        raise StoreError(f"{path} is damaged, or not a run folder that this splitbrain can read: {error}") from error
     unended: State = "running" if is_locked else "cut off"
     return StoredRun(path=path, plan=plan, origin=origin, state=summary.state if summary else unended, summary=summary)
 

@@ -32,7 +32,7 @@ def read_marks(folder: Path) -> Marks:
     except FileNotFoundError:
         return Marks()
     except (OSError, msgspec.DecodeError, UnicodeDecodeError) as error:
-        raise StoreError(f"{folder / MARKS} can't be read: {error}; delete it to be without tags and note") from error
+        raise StoreError(f"{folder / MARKS} can't be read: {error}; delete it to drop the tags and note") from error
 
 
 def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()) -> Marks:
@@ -40,10 +40,11 @@ def tag(folder: Path, *, add: tuple[str, ...] = (), remove: tuple[str, ...] = ()
     for name in add:
         if not TAG.fullmatch(name):
             raise StoreError(
-                f"{name!r} is no tag: up to 64 of a to z, A to Z, digits, dots, - and _, the first a letter or digit"
+                f"{name!r} is not a valid tag: use up to 64 ASCII letters, digits, dots, - and _, "
+                "and begin with a letter or digit"
             )
         if RESERVED.fullmatch(name):
-            raise StoreError(f"{name!r} is no tag: it looks like the id of a run or a group")
+            raise StoreError(f"{name!r} is not a valid tag: it looks like the id of a run or a group")
     return _update(folder, lambda old: Marks(tags=tuple(sorted({*old.tags, *add} - set(remove))), note=old.note))
 
 
@@ -56,7 +57,7 @@ def note(folder: Path, text: str) -> Marks:
 
 def _update(folder: Path, change: Callable[[Marks], Marks]) -> Marks:
     """Change the marks under a lock on the directory itself, not the run's lock file, so that no change is lost."""
-    with as_store_error(f"{folder} is no run folder"):
+    with as_store_error(f"{folder} is not a run folder"):
         descriptor = os.open(folder, os.O_RDONLY)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)

@@ -108,7 +108,7 @@ def check_new_tags(store: Path, tags: Iterable[str]) -> None:
     taken = {*(entry.experiment for entry in entries(store)), *names_of_experiments()}
     for name in tags:
         if name in taken:
-            raise StoreError(f"{name!r} is no tag: it is the name of an experiment; take another, such as {name}-old")
+            raise StoreError(f"{name!r} is not a valid tag: it names an experiment; choose another, such as {name}-old")
 
 
 def groups_by_experiment(stored: Iterable[Entry]) -> dict[str, list[str]]:
@@ -232,7 +232,7 @@ def _from_end(items: Sequence[T], steps: int, *, store: Path, kind: str) -> T:
 
 def _unknown(name: str, names: Sequence[str], store: Path) -> StoreError:
     if isfile(name):
-        return StoreError(f"{name!r} is a file and no run; `splitbrain run {name}` makes one")
+        return StoreError(f"{name!r} is a file, not a run; `splitbrain run {name}` makes one")
     if not names:
         return StoreError(f"{name!r} names no run: there is none in {looked_in(store)}")
     near = get_close_matches(name, list(dict.fromkeys(names)), n=SHOWN, cutoff=0.5)

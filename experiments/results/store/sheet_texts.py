@@ -32,7 +32,7 @@ def without_formulas(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn
             changed.append(f"count(*) FILTER ({guarded} != {text})")
     counts = connection.execute(f"SELECT {', '.join(changed)} FROM ({sql}\n)").fetchone() if changed else None
     if count := sum(counts or ()):
-        warn(f"texts changed since they look like formulas or have control characters (Parquet keeps them): {count:,}")
+        warn(f"strings changed as they look like formulas or have control characters (Parquet keeps them): {count:,}")
     return f"SELECT {', '.join(selected)} FROM ({sql}\n)"
 
 

@@ -89,7 +89,7 @@ def _unquoted_text(term: str, error: QueryError) -> str:
     words = [token[0].strip('"') for token in tokens_of(term)]
     is_of_text = words[0] in RUNS and RUNS[words[0]].kind == "VARCHAR"
     if is_of_text and (name := _unbound_name(error)) and name in words[1:] and not SUBQUERY.search(term):
-        return f"there is no column {name}; a text needs single quotes: '{name}'"
+        return f"there is no column {name}; a string needs single quotes: '{name}'"
     return ""
 
 
@@ -109,7 +109,7 @@ def _wrong_expectation(term: str, problem: str) -> str:
     if "between" in words:
         return "BETWEEN takes no units or labels; write two comparisons, joined by AND"
     if words[0] in RUNS and words[0] not in METRICS:
-        return f"{words[0]} is a column of SQL and takes no unit; write a plain number, or a text in single quotes"
+        return f"{words[0]} is a column of SQL and takes no unit; write a plain number, or a string in single quotes"
     if "is left over" in problem:
         return f"{problem.partition(';')[0]}; join terms by AND or OR"
     return problem
@@ -137,7 +137,7 @@ def why_not_sql(text: str, error: QueryError) -> str:
         return f"a condition reads only the store's tables: {', '.join(VIEWS)}"
     if isinstance(cause, duckdb.BinderException | duckdb.ConversionException):
         return (
-            "its values don't fit together; compare a number with a number, and a text with one in single quotes; "
+            "its values don't fit together; compare a number with a number, and a string with a quoted string; "
             "`splitbrain sql` lists the type of each column"
         )
     return f"it can't be evaluated; {FORMS}"

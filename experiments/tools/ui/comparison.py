@@ -56,7 +56,7 @@ def compare() -> Response:
         elif sides is designs:  # they have only complete runs
             lost += [line for run in runs if run.state != "complete" for line in lost_runs([run], run.origin.run)]
     actions = (
-        menu("Sides", "sides", SIDES, split),
+        menu("Designs", "sides", SIDES, split),
         menu("Baseline", "baseline", titles, next(iter(titles))),
         h("a", "List", href=_list_address(picked), cls="button"),
     )

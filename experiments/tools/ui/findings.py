@@ -44,7 +44,7 @@ def finding() -> Response:
     """One file: the explanation in its header, and the experiment."""
     path = served_file(request.args.get("file", ""))
     if path.suffix not in SUFFIXES or path.parent.name not in FOLDERS:
-        raise NotFound(f"{path.name} is no finding.")
+        raise NotFound(f"{path.name} is not a finding.")
     text = _text_of(path)
     header, comments = header_of(text), re.split(r"(?m)^(?!#)", text, maxsplit=1)[0]
     verb = "replay" if header and header.is_repeatable else "run"

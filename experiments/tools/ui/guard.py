@@ -38,9 +38,9 @@ class Guard(NamedTuple):
         """Raise an HTTP error unless the current request may be answered."""
         host = request.headers.get("Host", "")
         if host not in (f"{name}:{self.port}".removesuffix(":80") for name in (HOST, "localhost")):
-            raise Forbidden(f"This server answers only as {HOST}:{self.port}.")
+            raise Forbidden(f"This server responds only as {HOST}:{self.port}.")
         if request.origin not in (None, f"http://{host}"):
-            raise Forbidden("This server answers only its own pages.")
+            raise Forbidden("This server accepts requests only from its own pages.")
         if not self._is_token(request.args.get("token")) and not self._has_own_cookie():
             raise Forbidden("Open the address that `splitbrain ui` printed, with its token. Then this one works too.")
         if request.method not in ("GET", "HEAD", "POST"):

@@ -55,7 +55,7 @@ def group() -> Response:
     runs = readable.of(row.entries)
     lost = lost_runs(runs)
     sides = sides_of_group(runs, lost)
-    compare = h("a", "Choose the sides", href=address("/compare", pick=row.name), cls="button")
+    compare = h("a", "Choose the designs", href=address("/compare", pick=row.name), cls="button")
     actions = h("a", "List its runs", href=address("/", of=row.name), cls="button"), compare if len(runs) > 1 else None
     return sides_response(sides, readable, lost, actions)
 

@@ -70,7 +70,7 @@ def change_tags() -> dict[str, int]:
     try:
         change = decode_json(request.get_data(), TagChange)
     except (msgspec.DecodeError, UnicodeError) as error:
-        raise BadRequest(f"this is no change of tags: {error}") from error
+        raise BadRequest(f"this is not a valid change of tags: {error}") from error
     folders = {folder_of(entry) for row in rows_named(change.rows) for entry in row.entries}
     check_new_tags(store(), change.add)
     for folder in sorted(folders):

@@ -10,7 +10,7 @@
 Terms
     stacked  the rows of all blocks as one, by which their columns are chosen and fitted
     entry    what a column shows for one design: a plain measure of the same users in every row
-    group    the columns under one title, such as `no answers`; a `UserGroup` is another thing, a group of users
+    group    the columns under one title, such as `total outage`; a `UserGroup` is another thing
     form     one way to draw a group; a narrower form has fewer columns
     remark   a phrase on one design that no column shows, such as a cause
     band     groups that stand side by side; those of a block that is too wide continue in a further one

@@ -70,7 +70,7 @@ def slowest_groups(designs: Sequence[Design]) -> Iterator[Group]:
     """The slowest answer, and the slowest delivery."""
     if any(map(_is_slower, designs)):
         clients, deliveries = clients_and_deliveries(users_of(designs))
-        for title, users in (("slowest answer", clients), ("slowest delivery", deliveries)):
+        for title, users in (("max latency", clients), ("slowest delivery", deliveries)):
             if users:
                 yield Group("slowest", title, (column_of(designs, users, partial(_wait_entry, 100)),))
 
@@ -132,12 +132,12 @@ def _slow_time_entry(design: Design) -> Entry:
 
 
 def _with_slow_answers(entry: Entry, design: Design) -> Entry:
-    """`6 s (40% of answers take 203 ms)`, with their median, which that of the whole period hides."""
+    """`6 s (40% of requests take 203 ms)`, with their median, which that of the whole period hides."""
     share = _slow_answers(design)
     if share is None or entry.number != share.length_ms:
         return entry
     requests, where = whom(share.users, design.users)
-    slow = spaced(share_text(share.share), "of", requests or "answers", where)
+    slow = spaced(share_text(share.share), "of", requests or "requests", where)
     return entry.followed_by(f"({slow} take {_waits_text(share.p50s_ms, design, share.users)})")
 
 

@@ -45,7 +45,7 @@ class Arranged(NamedTuple):
 
     @property
     def words_of_all(self) -> str:
-        """What the block says if that is the same for every design, and no number: `no harm`. Otherwise empty."""
+        """What the block says if that is the same for every design, and no number: `no impact`. Otherwise empty."""
         words = {row.words for row in self.bands[0].rows}
         return words.pop() if len(words) == 1 else ""
 

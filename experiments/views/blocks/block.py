@@ -8,7 +8,7 @@ from splitbrain.experiments.results.harms.cells.words import in_runs_entry, spac
 Style: TypeAlias = Literal["", "best", "ok", "bad", "unsure"]
 
 FOR_SOME = "*"  # after an entry that `is_for_some`
-FOR_SOME_NOTE = f"{FOR_SOME} only some of these users; see `show`"
+FOR_SOME_NOTE = f"{FOR_SOME} applies to only some of these users; see `show`"
 
 
 class Entry(NamedTuple):
@@ -16,7 +16,7 @@ class Entry(NamedTuple):
 
     text: str
     number: float | None = None  # a count, a share, or in ms or requests a second; None for a word
-    style: Style = ""  # a row with an `unsure` entry never reads `no harm`
+    style: Style = ""  # a row with an `unsure` entry never reads `no impact`
     is_for_some: bool = False  # of a time without answers: only some of its column's users had it
 
     def followed_by(self, *words: str) -> Entry:
@@ -77,7 +77,7 @@ class Block(NamedTuple):
     title: str
     designs: tuple[str, ...]
     groups: tuple[Group, ...]
-    words: tuple[str, ...]  # of each design: what its row says in place of numbers, such as `no harm`; else empty
+    words: tuple[str, ...]  # of each design: what its row says in place of numbers, such as `no impact`; else empty
     remarks: tuple[Remark, ...] = ()  # besides those of the groups
     doubts: tuple[Remark, ...] = ()  # remarks such as `not tested`; rows that differ in them are not merged
     corner: str = ""  # above the designs, if only their values of some settings name them
@@ -124,7 +124,7 @@ class Blocks(NamedTuple):
         return range(index * designs, (index + 1) * designs)
 
     def block(self, index: int) -> Block:
-        """One of them. It has no columns if words such as `no harm` say all about every design."""
+        """One of them. It has no columns if words such as `no impact` say all about every design."""
         rows, stacked = self.rows_of(index), self.stacked
         words = stacked.words[rows.start : rows.stop]
         return stacked._replace(

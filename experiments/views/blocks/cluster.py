@@ -32,7 +32,7 @@ from splitbrain.experiments.views.blocks.by_users import Design
 NOT_CHECKED = Entry("not checked", style="unsure")
 NONE_FOUND = Entry("none found")  # later writes may hide a loss
 UNKNOWN = Entry("unknown", style="unsure")
-AS_USUAL = Entry("as usual")
+AS_USUAL = Entry("as without faults")
 
 
 class BlockCell(NamedTuple):
@@ -60,8 +60,9 @@ def loss_groups(cells: Sequence[BlockCell]) -> Iterator[Group]:
         for cell in cells:
             topic_harms = _harms_like(example, cell.design_cell)
             entries.append(_loss_entry(topic_harms) if topic_harms else _without_loss(example, cell))
-        title = f"{example.item}s {'overwritten' if example.is_overwritten else example.kind}"
-        yield single_column(title, title, entries)
+        fate = "overwritten" if example.is_overwritten else example.kind
+        title = f"{example.item}s {'duplicated' if fate == 'doubled' else fate}"
+        yield single_column(f"{example.item}s {fate}", title, entries)
 
 
 def _loss_entry(topic_harms: TopicHarms) -> Entry:
@@ -127,7 +128,7 @@ def _check_entry(example: Harm, cell: BlockCell) -> Entry:
     verdicts = [run_cell.summary.verdicts.get(example.check) for run_cell in run_cells]
     results = {verdict.valid if verdict else None for verdict in verdicts}
     if False in results:  # the cell leaves out a check that fails without this fault too
-        return Entry("fails, as usual", style="bad")
+        return Entry("fails, as without faults", style="bad")
     if None in results:
         return NOT_CHECKED
     return PASSES if results == {True} else UNKNOWN

@@ -61,7 +61,7 @@ def outage_groups(designs: Sequence[Design]) -> Iterator[Group]:
     users = users_of(designs)
     if not _has_outage(designs, users):
         return
-    yield split(Group(NO_ANSWERS, "no answers", (), priority=3), designs, users, _outage_entry, _differ_in_outages)
+    yield split(Group(NO_ANSWERS, "total outage", (), priority=3), designs, users, _outage_entry, _differ_in_outages)
     longest = list(map(_longest_entry, designs))
     if any(map(_says_more, longest, designs)):
         yield single_column("longest_outage", "longest outage", longest)._replace(priority=1).optional()

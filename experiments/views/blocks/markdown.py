@@ -23,7 +23,7 @@ def _table(band: Band) -> Iterator[str]:
     heads = []
     for group in band.groups:
         heads += [f"{group.title}: {column.head}" if column.head else group.title for column in group.columns]
-    heads = heads or [""]  # words such as `no harm` need a column, even in a block without groups
+    heads = heads or [""]  # words such as `no impact` need a column, even in a block without groups
     rows = [
         [row.name, row.words] if row.words else [row.name, *(entry.text for entry in row.entries)] for row in band.rows
     ]

@@ -67,7 +67,7 @@ def _outage(design: Design) -> Iterator[str]:
     for users, where in _all_and_each_region(design):
         if length_ms := _far_worse(design.gaps_ms(users), ALIKE_NS / 1e6):
             is_bound = max(filter(None, (run.gap(users) for run in design.runs))).lasts_to_end
-            yield spaced(bounded(time_text(length_ms, ROUGH), is_bound=is_bound), "without answers", where)
+            yield spaced("total outage", bounded(time_text(length_ms, ROUGH), is_bound=is_bound), where)
             return
 
 
@@ -91,7 +91,7 @@ def _p50(design: Design) -> Iterator[str]:
 
 def _slowest(design: Design) -> Iterator[str]:
     if wait_ms := _far_worse(_waits_ms(design, 100, design.users), STALL_NS / 1e6):
-        yield f"slowest answer {time_text(wait_ms)}"
+        yield f"max latency {time_text(wait_ms)}"
 
 
 def _waits_ms(design: Design, percent: int, users: Collection[UserGroup]) -> list[float]:

@@ -149,7 +149,7 @@ def _notes(decision: Decision) -> Iterator[str]:
         percentile = expect.limited_percentile(result.line.claim)
         if percentile and result.holds is False and unanswered_share(result.line, result.worst.run):
             of_answers = percentile._replace(of_answers=True)
-            yield f"A request without an answer counts as too slow; `{of_answers}` limits only the answers."
+            yield f"A request without a response counts as too slow; `{of_answers}` limits only the answered requests."
             break
     if len({design.faults for design in decision.designs}) > 1:
         yield "The designs did not all run under the same faults."

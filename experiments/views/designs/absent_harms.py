@@ -13,7 +13,7 @@ from splitbrain.experiments.views.tables.table import HarmRow
 
 
 def absent_harms_line(all_harms: Sequence[DesignHarms]) -> str:
-    """`in every run: no time without answers, no stale read`; empty if each harm occurs, or if some runs can't tell."""
+    """`in every run: no outage, no stale read`; empty if each harm occurs, or if some runs can't tell."""
     runs = [run for harms in all_harms for row in harms.rows for run in row.case_runs]
     if any(run.impact.machine_late or ANSWERED not in run.summary.metrics for run in runs):
         return ""
@@ -23,7 +23,7 @@ def absent_harms_line(all_harms: Sequence[DesignHarms]) -> str:
     measured = [run.summary.metrics for run in runs]
     is_absent_by_title = {
         "no failed request": _is_always_zero("failed", measured),
-        "no time without answers": _is_always_zero(NO_ANSWERS, measured),
+        "no outage": _is_always_zero(NO_ANSWERS, measured),
         "no slowdown": not any(map(_states_slowdown, rows)) and not any(map(_has_late_answers, measured)),
         "no stale read": _is_always_zero(STALE, measured),
     }

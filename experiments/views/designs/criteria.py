@@ -47,6 +47,16 @@ ALIASES = {
 }
 """Names that work whatever the titles are. Most are those of the command `list`."""
 
+TITLE_SYNONYMS = {
+    "no answers": "total outage",
+    "slowest answer": "max latency",
+    "time served": "availability",
+    "usual latency": "latency without faults",
+    "usual throughput": "throughput without faults",
+    "doubled": "duplicated",
+}
+"""Words that scripts may use in a title, each with the word that the table shows."""
+
 
 class Criterion(NamedTuple):
     """A value for each row of the table to sort by."""
@@ -99,6 +109,9 @@ def find_criterion(name: str, table: DesignTable, criteria: Mapping[str, Criteri
     """
     if name in criteria:
         return criteria[name]
+    for synonym, shown in TITLE_SYNONYMS.items():
+        if (title := name.replace(synonym, shown)) in criteria:
+            return criteria[title]
     metrics = metric_names(runs_in(table.rows))
     meant = same_metric(name, metrics) or ALIASES.get(name, name)
     if meant in criteria:

@@ -22,7 +22,7 @@ from splitbrain.experiments.views.designs.screen import drawn_table
 from splitbrain.experiments.views.designs.whole_runs import OUTCOME
 
 MOST_NAMED = 3  # designs in the note on the order
-FEWER_ANSWERS = "in latency, a design that answers clearly fewer requests than another ranks below it"
+FEWER_ANSWERS = "a design that responds to clearly fewer requests ranks lower in latency"
 OF_ANSWERS = (ANSWERED, REFUSED, THROUGHPUT)  # the columns that show who answers fewer
 
 

@@ -19,7 +19,7 @@ from splitbrain.experiments.views.tables.markdown import paragraphs
 
 WHOLE_RUNS = "whole runs"
 ALL_SCENARIOS = "all scenarios"
-WORST_PLACES = "a failure's block has each design at its worst place; `show` has all places"
+WORST_PLACES = "each failure's table shows each design at its worst target; `show` lists all targets"
 
 
 class DesignScreen(NamedTuple):
@@ -45,7 +45,7 @@ class DesignScreen(NamedTuple):
         first_with_marks = next((view for view in views if legend_of([view])), None)
         was_short = False
         for view in views:
-            is_short = bool(view.words_of_all)  # such as `kill: no harm`
+            is_short = bool(view.words_of_all)  # such as `kill: no impact`
             if lines and not (is_short and was_short):
                 lines.append(Text())
             lines += block_lines(view, width, legend_of([view]) if view is first_with_marks else ())

@@ -130,7 +130,7 @@ def _rows_of_reasons(
             if not finding.is_confirmed:
                 title += ", may be chance"
             elif title in numbers and not quote:  # that row has other figures than the test used
-                title += ", as judged"
+                title += ", as compared"
             if title not in numbers:
                 reason_rows[title] = texts
     return reason_rows

@@ -5,7 +5,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.answer.findings import is_shown_as_range, judged_texts, judged_title, metric_texts
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow
-from splitbrain.experiments.compare.designs.columns import TIME_SERVED, has_only_closed_loops
+from splitbrain.experiments.compare.designs.columns import has_only_closed_loops
 from splitbrain.experiments.compare.designs.values import REFUSED
 from splitbrain.experiments.compare.designs.worst_seed import is_set_by_arrivals, worst_seed_text
 from splitbrain.experiments.compare.sides.pairing import BASELINE
@@ -99,7 +99,7 @@ def _row_of_metric(comparison: Comparison, part: Comparison, name: str) -> Numbe
     subject = title_of(row.name)
     title = with_margin(subject, name, plans_of(comparison))
     if name == ANSWERED.metric and has_only_closed_loops(plans_of(comparison)):
-        subject, title = SERVED.title, TIME_SERVED
+        subject = SERVED.title
     if name == ANSWERED.metric and _has_refusals(part):
         title += ", with refusals"  # this metric counts a refusal as an answer, which the verdict does not
     return NumberRow(subject, title, texts)

@@ -109,7 +109,7 @@ class Receiver:
             remedy = "for a private certificate, set REQUESTS_CA_BUNDLE to its file; without TLS, use http://"
             raise Refused(f"no TLS connection to {self.url}: {remedy}") from None
         except requests.RequestException:  # its text may hold the URL's query
-            raise Unavailable(f"no server answers at {self.url}") from None
+            raise Unavailable(f"no server responds at {self.url}") from None
         if not HTTPStatus.OK <= response.status_code < HTTPStatus.MULTIPLE_CHOICES:
             raise self._refusal(response)
         if "html" in response.headers.get("Content-Type", ""):

@@ -22,7 +22,7 @@ def leader_lines(variants: Mapping[str, Sequence[Summary]]) -> list[str]:
             subject = f"the seeds of {variant}" if len(variants) > 1 else "the seeds"
             lines.append(f"{subject} differ by the region of their first leader: {'; '.join(clauses)}")
     more = len(lines) - MOST_VARIANTS
-    return [*lines[:MOST_VARIANTS], f"so do those of {counted(more, 'more variant')}"] if more > 1 else lines
+    return [*lines[:MOST_VARIANTS], f"so do the seeds of {counted(more, 'more variant')}"] if more > 1 else lines
 
 
 def _clauses(runs: Sequence[Summary]) -> Iterator[str]:

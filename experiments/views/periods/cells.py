@@ -51,7 +51,7 @@ def on_users(cell: Cell, *, is_usual_period: bool = False, is_tested: bool = Tru
     yield from after_heal
     yield from details.of_servers(cell)
     if late_runs and (of_users or after_heal):
-        yield Statement(f"the machine was late{in_runs(late_runs, len(cell.periods))}", "unknown")
+        yield Statement(f"the machine was overloaded{in_runs(late_runs, len(cell.periods))}", "unknown")
     if _has_lost_clients(cell):
         yield CLIENTS_LOST
 
@@ -81,7 +81,7 @@ def _has_lost_clients(cell: Cell) -> bool:
 
 
 def _no_harm(cell: Cell, *, is_late: bool) -> Iterator[Statement]:
-    """What a cell says of users who have no phrase. It is `no harm` only if the runs show that."""
+    """What a cell says of users who have no phrase. It is `no impact` only if the runs show that."""
     if not any(period.run.users for period in cell.periods) or _has_lost_clients(cell):
         return
     runs = [Run(period.run.plan, period.run.summary) for period in cell.periods]

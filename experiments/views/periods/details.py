@@ -114,7 +114,7 @@ def first_start_losses(cell: DesignCell) -> list[Statement]:
 
 
 def late_runs(cell: Cell) -> int:
-    """The runs in which the machine's lag can explain some of what users got in the period."""
+    """The runs in which the machine's lag can explain some of what users saw in the period."""
     return sum(map(_was_late, cell.periods))
 
 

@@ -52,7 +52,7 @@ class _Layout:
         yield from self._columns([text_lines(head, self._cell_width, "bold") for head in heads])
 
     def one_line(self, row: HarmRow) -> list[Text]:
-        """A period without harm: `17-30 s: healed: no harm`. Empty for any other."""
+        """A period without harm: `17-30 s: healed: no impact`. Empty for any other."""
         statements = {statement for cell in row.cells for statement in cell.statements}
         if not all(statement.aspect in ("fine", "usual") for statement in statements):
             return []

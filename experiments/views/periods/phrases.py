@@ -33,7 +33,7 @@ MOST_REGIONS = 4  # that a phrase lists with their values
 MOST_REPETITIONS = 4  # whose counts a phrase lists
 FEW_SLOW = 10  # fewer slow answers are only counted
 AFTER_HEAL = "after the heal, "  # only under a scenario: the heading of a period says that already
-USUAL_NOUNS = {"failed": "failures", "refused": "refusals", "stale": "stale reads", "slow": "slow answers"}
+USUAL_NOUNS = {"failed": "failures", "refused": "refusals", "stale": "stale reads", "slow": "slow responses"}
 
 
 class Phrases:
@@ -67,12 +67,12 @@ class Phrases:
         return f"for {time_text(length_ms, ROUGH)}" if length_ms and not worst else ""
 
     def _unanswered(self, time: Unanswered) -> str:
-        """`no answers in eu for 2.2 s (68 failed)`, `no answers for 1.8 s more, 6.7 s in all (37 waited)`."""
+        """`outage in eu for 2.2 s (68 failed)`, `outage for 1.8 s more, 6.7 s in all (37 waited)`."""
         named = self._named(time.users, time.other_users)
         if all(group.function == DELIVERY for group in time.users):
             text = spaced("no", named.requests or "deliveries", named.where)
         else:
-            text = spaced("no answers", named.as_receivers)
+            text = spaced("outages" if time.has_several else "outage", named.after_noun)
         text = f"{text} {self._length_of(time)}{to_the_end(time.lasts_to_end)}"
         failed = sum(time.failed)
         counts = [f"{_counts_text(time.failed)} failed"] if failed else []
@@ -87,9 +87,7 @@ class Phrases:
         length, whole = time_range_text(*time.lengths, ROUGH), time_range_text(*time.whole, ROUGH)
         more = "more" if time.began_earlier else ""
         if time.has_several:
-            return (
-                f"{spaced('for a total of', length, more)}, in outages of up to {time_text(time.whole.high_ms, ROUGH)}"
-            )
+            return f"{spaced('for a total of', length, more)}, each up to {time_text(time.whole.high_ms, ROUGH)}"
         if time.began_earlier:
             return f"for {length} more, {whole} {'so far' if time.goes_on else 'in all'}"
         return f"for all {time_text(self._cell.length_ms, ROUGH)}" if self._cell.is_filled_by(time) else f"for {length}"
@@ -119,7 +117,7 @@ class Phrases:
             has_others = any(share.kind == kind and not share.is_usual and not share.worst for share in shares)
             has_others |= kind == "failed" and any(not time.worst for time in self._cell.unanswered)
             yield Statement(
-                spaced("other" if has_others else "", USUAL_NOUNS[kind], "as usual"), "usual", has_column=True
+                spaced("other" if has_others else "", USUAL_NOUNS[kind], "as without faults"), "usual", has_column=True
             )
 
     def _share(self, share: Share) -> str:
@@ -151,7 +149,7 @@ class Phrases:
         return spaced(_share_of(share.share), reads, where, "stale", self._time(share), _counts_of(share))
 
     def _slow(self, share: Share) -> str:
-        """`for 3 s, 23% of answers take 69 ms (up to 190 ms)`, `8 slow, up to 1 s`."""
+        """`for 3 s, 23% of requests take 69 ms (up to 190 ms)`, `8 slow, up to 1 s`."""
         requests, where = whom(share.users, self._everyone)
         longest = self._wait(share.longest_ms)
         if share.requests < FEW_SLOW or share.is_brief:
@@ -159,7 +157,7 @@ class Phrases:
             text = spaced(f"{share.requests:,}", _noun(share, requests), "slow", where) + f", up to {longest}"
             return f"{when}, {text}" if when else text
         p50s = self._about(range_text(share.p50s_ms, apart=APART))
-        text = spaced(_share_of(share.share), requests or "answers", where, "take", p50s)
+        text = spaced(_share_of(share.share), requests or "requests", where, "take", p50s)
         # Without the longest wait, a range of medians would seem to end with it.
         if share.longest_ms >= 1.5 * min(share.p50s_ms) and longest != self._wait(max(share.p50s_ms)):
             text += f" (up to {longest})"
@@ -177,18 +175,19 @@ class Phrases:
         return short_region(region, {group.region for group in self._everyone})
 
     def _latency(self, latency: Latency) -> str:
-        """`writes take 497 ms`, `answers: eu 72 ms, us 142 ms`."""
+        """`writes take 497 ms`, `latency: eu 72 ms, us 142 ms`."""
         requests, where = whom(latency.users, self._everyone)
-        subject = requests or "answers"
         has_lag = bool(latency.open_users)
         by_region_ms = dict(sorted(latency.by_region_ms.items(), key=lambda item: item[1]))
         if len(by_region_ms) > MOST_REGIONS:
-            return f"{subject} take {self._about(range_text(list(by_region_ms.values()), has_lag=has_lag))}, by region"
+            span = self._about(range_text(list(by_region_ms.values()), has_lag=has_lag))
+            return f"{latency_phrase(Whom(requests, where=''), span)}, by region"
         if by_region_ms:
             open_regions = {group.region for group in latency.open_users}
             waits = {region: self._wait(ms, has_lag=region in open_regions) for region, ms in by_region_ms.items()}
-            return f"{subject}: {', '.join(f'{self._short(region)} {wait}' for region, wait in waits.items())}"
-        return spaced(subject, where, "take", self._wait(latency.p50_ms, has_lag=has_lag))
+            by_region = ", ".join(f"{self._short(region)} {wait}" for region, wait in waits.items())
+            return f"{requests or 'latency'}: {by_region}"
+        return latency_phrase(Whom(requests, where), self._wait(latency.p50_ms, has_lag=has_lag))
 
     def _wait(self, wait_ms: float, *, has_lag: bool = False) -> str:
         return f"{UNDER} {time_text(wait_ms)}" if has_lag else self._about(time_text(wait_ms))
@@ -197,16 +196,23 @@ class Phrases:
         return f"about {waits}" if any(run.is_approximate for run in self._runs) else waits
 
     def _rate(self, rate: Rate) -> str:
-        """`104 answers/s for 4 s`."""
+        """`104 responses/s for 4 s`."""
         users = [group for group in self._everyone if group.workload == rate.workload]
         has_lag = any(run.impact.is_lagging(users) for run in self._runs)
         text = spaced(
             AT_LEAST if has_lag else "",
-            f"{number_text(rate.ops_s)} answers/s",
+            f"{number_text(rate.ops_s)} responses/s",
             f"to {rate.workload}" if len(users) < len(self._everyone) else "",
             f"for {time_text(rate.length_ms, ROUGH)}" if rate.length_ms else self._in_slowest_periods(rate.worst),
         )
         return text + to_the_end(rate.lasts_to_end)
+
+
+def latency_phrase(named: Whom, wait: str) -> str:
+    """`writes in eu take 497 ms`, or of all kinds of requests `latency in eu 497 ms`."""
+    if named.requests:
+        return spaced(named.requests, named.where, "take", wait)
+    return spaced("latency", named.where, wait)
 
 
 def _statement(text: str, aspect: Aspect, worst: Worst | None, *, has_column: bool = True) -> Statement:

@@ -15,8 +15,8 @@ from splitbrain.experiments.views.report.words import SIGNS
 
 MOST_COLUMNS = 8  # with more periods, each row lists its own
 ABOUT = (
-    "An expectation on a share of requests allows some bad ones, which are its budget. "
-    "These are the shares of it that each design used, in the run that used most."
+    "An expectation on a percentage of requests allows some bad requests, which are its error budget. "
+    "The table shows how much of it each design used, in the run that used the most."
 )
 
 

@@ -24,9 +24,10 @@ class CellCharts:
     def legend(self) -> Markup | None:
         """That of the charts drawn so far."""
         keys = harm_keys(self._layers) + ((Key("line", "--ink", "fault"),) if self._has_faults else ())
-        whole = "the usual throughput" if "throughput" in self._layers else "requests"
+        whole = "the throughput without faults" if "throughput" in self._layers else "requests"
         of_seed = ", in one typical seed" if self._table.has_several_seeds else ""
-        return h("p", f"Share of {whole} over time{of_seed}", map(key_entry, keys), cls="harm-legend") if keys else None
+        title = f"Percentage of {whole} over time{of_seed}"
+        return h("p", title, map(key_entry, keys), cls="harm-legend") if keys else None
 
     def chart(self, cell: HarmCell) -> Markup | None:
         """None if the cell has no series."""

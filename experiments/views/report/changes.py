@@ -46,7 +46,7 @@ RATIOS = sorted({*CLOSE, *(digit * 10.0**power for power in range(-3, 4) for dig
 def sides_text(comparison: Comparison) -> str:
     """Such as `dynamo against raft`."""
     first, *others = (comparison.title(side.letter) for side in comparison.sides)
-    return f"{', '.join(others) if len(others) < NAMED_SIDES else f'{len(others)} sides'} against {first}"
+    return f"{', '.join(others) if len(others) < NAMED_SIDES else f'{len(others)} designs'} against {first}"
 
 
 def verdict(comparison: Comparison) -> Child:
@@ -117,7 +117,7 @@ def _changes(comparison: Comparison) -> Markup:
     """The section with each side's metrics against those of the baseline."""
     parts: list[Child] = [h("p", MEDIANS, cls="lead")]
     if len(comparison.sides) > MOST_DETAILED:
-        parts.append(note(f"These are the first {MOST_DETAILED} of {len(comparison.sides)} sides."))
+        parts.append(note(f"These are the first {MOST_DETAILED} of {len(comparison.sides)} designs."))
     parts += requested(comparison)
     footnotes = dict.fromkeys(wording.footnote(part, of) for part, of in comparison.tables)
     parts += map(note, footnotes)
@@ -178,8 +178,8 @@ def _shift(comparison: Comparison) -> Markup:
     """The shift function: the change at each percentile of the latencies (Rousselet and others, 2017)."""
     introduction = (
         "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than in "
-        f"{comparison.title('a')}, with its own 95% interval. On a level line all operations changed alike, on a "
-        "rising one the slow ones."
+        f"{comparison.title('a')}, with its own 95% interval. A level line means that all operations changed "
+        "equally. A rising line means that the slow ones changed more."
     )
     pictures = [
         h("figure", h("figcaption", h("h3", _against(part, of))), _shift_picture(rows))
@@ -187,7 +187,7 @@ def _shift(comparison: Comparison) -> Markup:
         if (rows := wording.shown_shift(part, of))
     ]
     if len(comparison.tables) >= NAMED_SIDES:  # so many would fill the screen
-        pictures = [folded("The chart of each side", pictures)]
+        pictures = [folded("The chart of each design", pictures)]
     as_table = folded("The same as a table", _headed(comparison, _shift_table))
     return h("div", h("p", introduction, cls="lead"), pictures, as_table)
 

@@ -25,7 +25,7 @@ THROUGHPUT_KEY = (
     Key("box", "--share-fail", "failed or unsent"),
     Key("box", "--share-info", "unknown"),
 )
-RETRIES_KEY = (Key("line", "--series-1", "sent again after no answer"),)
+RETRIES_KEY = (Key("line", "--series-1", "sent again after no response"),)
 ROLES_KEY = (
     Key("box", "--series-1", "leads"),
     Key("box", "--share-info", "is candidate"),
@@ -59,7 +59,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
         unmarked_note(drawn["unmarked"]),
         chart("latency", "Latency", _latency_key(drawn)),
         chart("throughput", "Operations a second", THROUGHPUT_KEY),
-        chart("availability", "Harmed requests", harm_keys(layers)) if drawn.get("users") else None,
+        chart("availability", "Affected requests", harm_keys(layers)) if drawn.get("users") else None,
         chart("retries", "Retries a second", RETRIES_KEY) if drawn["load"]["retries"] else None,
         chart("queues", "Requests that wait for a worker", _queues_key(drawn)) if drawn["load"]["queues"] else None,
         [meter_chart(name, line["meaning"]) for name, line in drawn["meters"]["lines"].items()],
@@ -113,9 +113,9 @@ def _queues_key(charts: dict[str, Any]) -> tuple[Key, ...]:
 def spread(curves: list[dict[str, Any]], *, more: str = "") -> Markup:
     """The frame for the latency distribution."""
     if not curves:
-        return h("p", "No operation was due after the warm-up.", cls="empty")
+        return h("p", "No operation was scheduled after the warm-up.", cls="empty")
     about = (
-        "The share of operations that took longer than a time, after the warm-up; both axes are logarithmic."
+        "The fraction of operations after the warm-up that took longer than a given time. Both axes are logarithmic."
         f" Unanswered ones count as the slowest.{more}"
     )
     caption = h("figcaption", h("h3", "How long operations took"))
@@ -137,7 +137,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
             how = " Run it again with them: ", h("code", command)
         return titled(title, h("p", "This run did not record its messages.", how, cls="empty"))
     kept, total = recorded["count"], recorded["total"]
-    some = f" Of {total:,} messages the {kept:,} around anomalies and faults are on this page." if kept < total else ""
+    some = f" This report holds {kept:,} of {total:,} messages, around anomalies and faults." if kept < total else ""
     diagram = h("div", cls="chart", data_part="chart")
     parts: list[Child] = [
         h("div", cls="tools", data_part="stops"),
@@ -170,7 +170,7 @@ def chart(name: str, title: str, keys: tuple[Key, ...]) -> Markup:
 def unmarked_note(checks: Iterable[str]) -> Markup | None:
     """A note on the failed checks that have no mark, so that nobody takes them for passed."""
     names = ", ".join(dict.fromkeys(checks))
-    return note(f"Failed without naming a time, so not marked: {names}.") if names else None
+    return note(f"These checks failed without reporting a time, so they are not marked: {names}.") if names else None
 
 
 def more_meters_note(names: Iterable[str]) -> Markup | None:

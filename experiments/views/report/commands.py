@@ -34,7 +34,7 @@ def run_commands(source: Source) -> Commands:
     if plan.fabric == SIMULATOR and why_not_repeatable(plan) is None:
         shown["Step through it"] = shlex.join(["splitbrain", "ui", folder])
         moment, until = _moment(source)
-        shown[f"Look into its nodes {moment}"] = shlex.join(["splitbrain", "replay", folder, "--until", until])
+        shown[f"Inspect its nodes {moment}"] = shlex.join(["splitbrain", "replay", folder, "--until", until])
         if plan.chaos:
             shown["Show what each fault caused"] = shlex.join(["splitbrain", "why", folder])
     return Commands(shown, _recording_command(stored, folder))

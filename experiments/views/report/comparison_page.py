@@ -241,7 +241,7 @@ def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tu
     if not (names := [name for name, of_runs in by_name.items() if of_runs]):
         return [], {}
     markup, data = scene({name: by_name[name] for name in names[:MOST_SCENES]})
-    more = f"The strips show the first {MOST_SCENES} of {len(names)} sides." if len(names) > MOST_SCENES else None
+    more = f"The timelines show the first {MOST_SCENES} of {len(names)} designs." if len(names) > MOST_SCENES else None
     return [Section("strips", "What happened", h("div", markup, note(more)))], data
 
 

@@ -12,8 +12,8 @@ from splitbrain.experiments.views.report.elements import note, scrollable, title
 from splitbrain.experiments.views.report.markup import Child, Markup, h, with_code
 
 BEST = "green: the best value of a column"
-FAILED = "✗: a failed check, a loss or an untested step"
-FAILED_OR_MISSED = "✗: a failed check, a loss, a missed expectation or an untested step"
+FAILED = "✗: a failed check, data loss or an untested step"
+FAILED_OR_MISSED = "✗: a failed check, data loss, a missed expectation or an untested step"
 
 
 def design_view(

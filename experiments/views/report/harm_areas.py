@@ -1,4 +1,4 @@
-"""Harmed requests over time as stacked areas, which all charts and strips of a page draw. Harm is height."""
+"""Affected requests over time as stacked areas, which all charts and strips of a page draw. Harm is height."""
 
 from itertools import groupby
 from typing import TypeAlias

@@ -55,7 +55,7 @@ def drawn(
     corner = h("th", title, scope="col") if title else h("td")
     head = h("thead", h("tr", corner, [h("th", text, charts.axis(), scope="col") for text in heads]))
     body = h("tbody", [h("tr", h("th", text, scope="row"), row) for text, row in zip(titles, cells, strict=True)])
-    cls, label = ("harms", "Table of harms") if table.is_of_scenarios else ("harms periods", "Table of periods")
+    cls, label = ("harms", "Table of impacts") if table.is_of_scenarios else ("harms periods", "Table of periods")
     element = h("table", head, body, cls=cls, style=f"--columns:{len(heads)}", data_by_design=has_row_of_design)
     return h("div", charts.legend(), scrollable(label, element), map(note, (table.summary, *notes.texts)))
 
@@ -66,7 +66,7 @@ def _worst_cell(
     """The failure that harms one design most, with the caption of its cell."""
     harmful = [row for row in table.rows if row.cells[column].design_cell and not row.cells[column].is_fine]
     if not harmful:
-        return h("td", h("div", "none adds any harm"), cls="worst")
+        return h("td", h("div", "none adds any impact"), cls="worst")
     row = max(harmful, key=lambda row: row.cells[column].gravity)
     cell = row.cells[column]
     content = h("b", row.title), _phrases(caption_of(cell), notes, title=cell.text)
@@ -91,7 +91,7 @@ def harm_list(periods: HarmTable) -> Markup | None:
     rows: list[list[Child]] = []
     for row in periods.all_rows:
         rows.append([row.title, list(map(_phrase, row.cells[0].statements))])
-    return h("div", words.table(["when", "what users got"], rows), cls="harm-list") if rows else None
+    return h("div", words.table(["when", "what users saw"], rows), cls="harm-list") if rows else None
 
 
 def _phrase(statement: Statement) -> Child:
@@ -108,7 +108,7 @@ def _phrases(statements: Sequence[Statement], notes: Footnotes, *, title: str | 
 def _head_of(design: str, runs: Sequence[Run], leaders: str) -> Child:
     """A design's name, the place of its leader, and the latency against which its answers count as slow."""
     waits_ms = [wait_ms for run in runs for _, wait_ms in run.impact.usual_waits_ms]
-    latency = f"usual latency {range_text(waits_ms)}" if waits_ms else ""
+    latency = f"latency without faults {range_text(waits_ms)}" if waits_ms else ""
     facts = ", ".join(filter(None, (leaders and f"leader in {leaders}", latency)))
     return design, (" ", h("small", facts)) if facts else None
 

@@ -29,7 +29,7 @@ def models_map(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> Markup
     cells: list[list[Child]] = []
     boxes = []
     for model, outcomes in rows:
-        words = (word(outcome, yes="kept", no="ruled out", unknown="open") for outcome in outcomes)
+        words = (word(outcome, yes="kept", no="ruled out", unknown="unknown") for outcome in outcomes)
         cells.append([f"{model}, each key" if model == LINEARIZABLE else model, *words])
         boxes.append(Box(model, SHORT.get(model, model), "  ".join(SIGNS[outcome] for outcome in outcomes)))
     arrows = [(source, target, ("", "", "")) for source, target in implications()]

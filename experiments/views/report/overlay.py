@@ -29,7 +29,7 @@ CHARTS = {
     "answered": ("Throughput", "operations answered a second"),
     "p50": ("Latency p50", "unanswered operations count as the slowest"),
     "p99": ("Latency p99", "the slowest operation, where a bin holds fewer than 100"),
-    "errors": ("Unanswered", "operations a second that got no answer or an error, or were never sent"),
+    "errors": ("Unanswered", "operations a second that got no response or an error, or were never sent"),
 }
 Timeline = dict[str, Any]
 

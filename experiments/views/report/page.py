@@ -37,7 +37,7 @@ SCRIPTS = (
 """Concatenated in this order into the one script of every page."""
 STYLES = ("style.css", "scene.css", "save_chart.css", "tradeoff.css", "decision.css", "print.css")
 START = "pages.js"  # the end of that script
-FOOTER = "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere."
+FOOTER = "Made by splitbrain report. This report is self-contained: it loads no other files."
 
 
 class Section(NamedTuple):

@@ -204,8 +204,8 @@ def _violations(gathered: PageData) -> Markup:
     """The operations around each violation, drawn as intervals."""
     about = (
         "Each bar is an operation, from its call to its return, on the line of its client process, or the time for "
-        "which a node led. Operations that overlap may have happened in either order. Outlined in red is what can't be "
-        "explained, in blue what it contradicts. Drawn by order, not to scale."
+        "which a node led. Operations that overlap may have happened in either order. Red marks what can't be "
+        "explained, and blue what it contradicts. The bars are drawn in order, not to scale."
     )
     cases = [_case(number, wrong, bool(gathered.recorded)) for number, wrong in enumerate(gathered.wrong)]
     rest = folded(f"{len(cases) - OPEN} more of them", cases[OPEN:]) if len(cases) > OPEN else None

@@ -103,7 +103,7 @@ def _head(runs: Sequence[dict[str, Any]]) -> Markup:
     keys = harm_keys({layer for run in runs for _, areas in run["strips"] for layer in areas})
     has_gaps = any(run["hasGaps"] for run in runs)
     legend = [*map(key_entry, keys), h("span", "gap: no operations", cls="key") if has_gaps else None]
-    return h("div", h("h3", "Who was harmed, and when"), legend, h("span", data_part="tools"), cls="top")
+    return h("div", h("h3", "Who was affected, and when"), legend, h("span", data_part="tools"), cls="top")
 
 
 def _by_seed(runs: Iterable[dict[str, Any]]) -> Iterator[dict[str, Any]]:

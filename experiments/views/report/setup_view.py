@@ -58,7 +58,7 @@ def _faults(rows: list[FaultImpact]) -> Markup:
     head = ["fault", "what it did", "at", "for", "recovery", "messages hit", "unanswered", "nodes down"]
     caption = "Recovery: from the injection until operations succeeded again and kept succeeding. "
     caption += "Messages hit: dropped, delayed, duplicated or corrupted. "
-    caption += "Unanswered: operations under way meanwhile that got no answer, or an error such as busy."
+    caption += "Unanswered: operations during the fault that got no response, or an error such as busy."
     return table(head, cells, figures=2, caption=caption)
 
 
@@ -138,7 +138,7 @@ def machine_section(stored: StoredRun) -> Markup:
         if summary.virtual_s is not None:
             run.append(("simulated", precise_time(summary.virtual_s * 1e9)))
         run.append(("messages", f"{summary.messages:,}"))
-        run.append(("digest", summary.digest or "none: real time does not repeat bit by bit"))
+        run.append(("digest", summary.digest or "none: a run in real time can't be repeated exactly"))
     versions = [(name, str(version)) for name, version in origin.versions.items()]
     machine = [(name.removesuffix("_bytes"), _machine(name, value)) for name, value in origin.machine.items()]
     groups = (_group("this run", run), _group("versions", versions), _group("machine", machine))

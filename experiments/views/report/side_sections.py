@@ -109,11 +109,11 @@ def runs_of_curve(columns: Sequence[Runs]) -> int:
 def _about_curves(columns: Sequence[Runs]) -> str:
     most_runs, about = max(len(runs) for _, runs in columns), ""
     if most_runs > runs_of_curve(columns):
-        about = f" A curve has the operations of a side's first {runs_of_curve(columns)} runs."
+        about = f" A curve covers the operations of a design's first {runs_of_curve(columns)} runs."
     elif most_runs > 1:
-        about = " A curve has the operations of all of a side's runs."
+        about = " A curve covers the operations of all runs of a design."
     if len(columns) > CURVES:
-        about += f" These are the first {CURVES} of {len(columns)} sides."
+        about += f" These are the first {CURVES} of {len(columns)} designs."
     return about
 
 
@@ -124,8 +124,8 @@ def measured(runs: Sequence[StoredRun]) -> list[Metrics]:
 
 def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
     """The values of each metric, a dot for each run."""
-    about = "A dot is a run, the tick is the median; each strip reaches from the smallest value to the largest, "
-    about += "unless they differ by less than matters."
+    about = "A dot is a run, and the tick is the median. Each axis spans the smallest to the largest value, "
+    about += "unless they differ by less than the metric's threshold."
     pictures = [
         h("figure", h("figcaption", h("h3", _title(name, columns))), distribution(columns, name))
         for name in metrics[:STRIPS]
@@ -172,7 +172,7 @@ def run_list(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup:
     head = ["run", "variant", "seed", "outcome", "checks", *(_title(name, columns) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)
-    about: list[Child] = ["Each run links to its own page."]
+    about: list[Child] = ["Each run links to its own report."]
     if without is not None:
-        about = ["To make the page of a run without a link: ", h("code", f"splitbrain report {without}"), "."]
+        about = ["To make the report of a run without a link: ", h("code", f"splitbrain report {without}"), "."]
     return collapsed("runs", "Runs", h("p", about, more, cls="lead"), table(head, rows, figures=5))

@@ -105,11 +105,11 @@ def drawn(
     opened = [opened_run(design_cell)[1].run for design_cell in panel.beside]
     folder = near(by_id[summary.run].path)
     commands = {
-        f"The whole page of run {summary.run}": shlex.join(["splitbrain", "report", folder, "--open"]),
+        f"The full report of run {summary.run}": shlex.join(["splitbrain", "report", folder, "--open"]),
         "Run it again": shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"]),
     }
     title = f"{panel.design}: {panel.title}" + (f", seed {plan.seed}" if len(ids) > 1 else "")
-    lacking = f"Strips are missing: a recording can't be read, or the page is at its limit of {MOST_SCENES} runs."
+    lacking = f"Timelines are missing: a recording can't be read, or the report is at its limit of {MOST_SCENES} runs."
     return h(
         "div",
         titled(title, harm_list(periods)),

@@ -30,7 +30,7 @@ from splitbrain.experiments.views.scenarios import words
 from splitbrain.experiments.views.tables.table import HarmTable
 
 FILES = ("survival.css", "survival.js", "way_back.js")
-HINT = "Click a cell, or move to it with the arrow keys, to see its run below the table."
+HINT = "Click a result, or move to it with the arrow keys, to see its run below the table."
 
 
 class ScenarioTable(NamedTuple):
@@ -92,7 +92,7 @@ def survival_page(
     )
     numbers = blocks_and_charts(compared, pages)
     sections = [
-        *optional_section("harms", "Harms", harms if has_cells_below else None, cls="answer"),
+        *optional_section("harms", "Impact", harms if has_cells_below else None, cls="answer"),
         Section("strips", "What happened", cells),
         *([Section("numbers", "In numbers", h("div", numbers, cls="answer"))] if any(numbers) else []),
         *optional_section("checks", "Checks", checks_table(designs, pages), outcome.tables()),
@@ -123,7 +123,7 @@ def _columns(design: str, table: Survival, by_id: Mapping[str, StoredRun]) -> It
 def _table(design: str, table: ScenarioTable) -> Child:
     """The table, and collapsed below it all that its cells say, also at the places that it joins or leaves out."""
     opener = survival_cells.opener(table.survival)
-    by_place = folded("All harms at each place", harms_view.drawn(table.by_place, opener), cls="places")
+    by_place = folded("Impact at each target", harms_view.drawn(table.by_place, opener), cls="places")
     return harms_view.drawn(table.harms, opener, title=design, with_worst=True), by_place
 
 

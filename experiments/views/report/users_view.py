@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.users.user_changes import Section
-from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.results.overview.cell import VariantCell, mark_text
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.designs.texts import lines_of
 from splitbrain.experiments.views.report.elements import folded, note, scrollable
@@ -41,9 +41,9 @@ def _legend(part: Comparison, sections: Sequence[Section]) -> Iterator[str]:
     if marks:
         yield f"“Better” and “worse” compare with {part.title('a')}."
     if marks - {"better", "worse"}:
-        yield "“?”: too few seeds to be sure."
+        yield "“Likely”: too few seeds for a significant result."
     if len(sections) < len(part.users) and len(part.sides) > 1:
-        yield "Details has more rows."
+        yield "More rows are under Details."
 
 
 def _rows(section: Section) -> Iterator[Markup]:
@@ -55,4 +55,4 @@ def _rows(section: Section) -> Iterator[Markup]:
 def _cell(cell: VariantCell) -> Markup:
     word = "better" if cell.mark in ("better", "probably better") else "worse"
     value = h("span", h("span", cell.value, cls="still"), [" ", h("small", f"({cell.range})")] if cell.range else None)
-    return h("td", value, " ", h("em", cell.mark), cls=word) if cell.mark else h("td", value)
+    return h("td", value, " ", h("em", mark_text(cell.mark)), cls=word) if cell.mark else h("td", value)

@@ -28,12 +28,12 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     """How a run ended: its display state, a short title, and a sentence with the reason."""
     summary = stored.summary
     if summary is None:
-        reason = "This run has not been checked. The page shows what it has recorded so far."
+        reason = "This run has not been checked. The report shows what it has recorded so far."
         return "unsure", stored.state.capitalize(), reason
     if summary.failed is not None:
         return "bad", "Failed", f"The fabric failed: {summary.failed}"
     if summary.interrupted:
-        return "unsure", "Interrupted", "The run was interrupted before its end. The page shows what it has recorded."
+        return "unsure", "Interrupted", "The run was interrupted before its end. The report shows what it has recorded."
     counted = _counted(stored, summary)
     if summary.ok:
         return "ok", "Ok", counted

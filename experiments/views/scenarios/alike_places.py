@@ -33,7 +33,7 @@ def joined_places(rows: Sequence[HarmRow]) -> Iterator[HarmRow]:
 
 
 def without_harmless_places(table: HarmTable) -> HarmTable:
-    """Replaces the rows of a place at which several failures harm no design by a sentence: `No harm at eu: a, b.`"""
+    """Replaces the rows of a place at which several failures harm no design by a sentence: `No impact at eu: a, b.`"""
     by_place: dict[str, list[HarmRow]] = {}
     for row in table.rows:
         if row.where and all(cell.statements == (NO_HARM,) for cell in row.cells):
@@ -42,7 +42,7 @@ def without_harmless_places(table: HarmTable) -> HarmTable:
     sentences = []
     for where, rows in replaced.items():
         titles = ", ".join(title for row in rows for title in row.titles)
-        sentences.append(f"No harm {where}: {titles}.")
+        sentences.append(f"No impact {where}: {titles}.")
     remaining = tuple(row for row in table.rows if row not in replaced.get(row.where, ()))
     return table._replace(rows=remaining, harmless=tuple(sentences))
 

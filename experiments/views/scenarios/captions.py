@@ -31,7 +31,7 @@ from splitbrain.experiments.results.periods.unanswered import Unanswered
 from splitbrain.experiments.results.store.timeline import UserGroup
 from splitbrain.experiments.text.amounts import ROUGH, amount_text, number_text, share_text, time_range_text, time_text
 from splitbrain.experiments.views.periods.details import TIMED_OUT
-from splitbrain.experiments.views.periods.phrases import AFTER_HEAL
+from splitbrain.experiments.views.periods.phrases import AFTER_HEAL, latency_phrase
 from splitbrain.experiments.views.tables.table import Caption, InShort
 
 LEAST_OF_FIRST = 0.02  # a second fact needs this share of the first one's severity
@@ -75,8 +75,8 @@ def _worst_two(facts: Collection[Caption]) -> list[Caption]:
 
 def _without_captions(cell: Cell) -> str:
     if not cell.is_as_usual:
-        return "no worse than usual"
-    return "as usual" if cell.shares else ""
+        return "no added impact"
+    return "as without faults" if cell.shares else ""
 
 
 def _with_qualifiers(caption: Caption) -> Caption:
@@ -124,13 +124,14 @@ class _Facts:
         lengths_ms = [time.lengths.high_ms for time in times]
         length = time_range_text(min(lengths_ms), max(lengths_ms), ROUGH)
         if any(time.other_users for time in times) or is_patchwork(users, self._everyone):
-            who, receivers = "some users", "to some users"
+            who, receivers = "some users", "of some users"
         else:
-            who, receivers = short_whom(users, self._everyone), whom(users, self._everyone).as_receivers
+            who, receivers = short_whom(users, self._everyone), whom(users, self._everyone).after_noun
         has_several = any(time.has_several for time in times)
+        lasting = "for a total of" if has_several else "for"
         return Caption(
             text=spaced(who, "down", length),
-            phrase=spaced("no answers", receivers, "for", "a total of" if has_several else "", length),
+            phrase=spaced("outages" if has_several else "outage", receivers, lasting, length),
             kind="down",
             users=users,
             values=(max(lengths_ms),),
@@ -163,7 +164,7 @@ class _Facts:
         who, (requests, where) = short_whom(share.users, self._everyone), whom(share.users, self._everyone)
         if share.kind == "slow":
             wait = time_text(max(share.p50s_ms))
-            phrase = spaced(percent, "of", requests or "answers", where, "take", wait, length)
+            phrase = spaced(percent, "of", requests or "requests", where, "take", wait, length)
             return spaced(who, percent, "slow", wait), phrase
         verb = "fail" if share.kind == "failed" else "refused"
         phrase = spaced(
@@ -179,11 +180,10 @@ class _Facts:
         for raised, p50_ms in raised_ms.items():
             severity += weight_of_wait(p50_ms - self._usual_ms(raised)) * self._user_seconds(raised, length_ms)
         users = frozenset().union(*raised_ms)
-        requests, where = whom(users, self._everyone)
         wait = time_range_text(min(raised_ms.values()), max(raised_ms.values()))
         return Caption(
             text=spaced(short_whom(users, self._everyone), "slow", wait),
-            phrase=spaced(requests or "answers", where, "take", wait),
+            phrase=latency_phrase(whom(users, self._everyone), wait),
             kind="slow",
             users=users,
             values=(max(raised_ms.values()),),
@@ -202,7 +202,7 @@ class _Facts:
         length = f"for {time_text(rate.length_ms, ROUGH)}" if rate.length_ms else ""
         return Caption(
             text=spaced(who, amount_text(rate.ops_s, "ops/s"), length),
-            phrase=spaced(f"{number_text(rate.ops_s)} answers/s", f"to {who}" if who else "", length),
+            phrase=spaced(f"{number_text(rate.ops_s)} responses/s", f"to {who}" if who else "", length),
             kind="throughput",
             users=users,
             values=(rate.ops_s, rate.length_ms or 0),

@@ -85,7 +85,7 @@ def lines_with_strips(table: HarmTable, width: int, heads: Sequence[str]) -> Ite
     if any(cell.in_short.unserved for row in table.rows for cell in row.cells):
         legend.append("(N) failed or refused in all")
     if strips.legend and table.has_several_seeds:
-        legend.append("(a strip shows one seed)")
+        legend.append("(a timeline shows one seed)")
     yield from legend_lines(legend, width)
     yield from foot_lines(table, width, notes)
 
@@ -143,7 +143,7 @@ def _cell_entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
 
 
 def _caption_text(cell: HarmCell, notes: Footnotes) -> str:
-    """A cell's captions with its count of failures, and their cause as a footnote. Or else `no harm`, `as usual`."""
+    """A cell's captions with its count of failures, and their cause as a footnote. Or else `no impact`, `as without faults`."""
     captions, unserved, cause, without_captions = cell.in_short
     if not captions:
         return without_captions or next(

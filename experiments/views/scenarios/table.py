@@ -45,7 +45,7 @@ def _fault_scenario(row: Scenario, columns: Sequence[CellsOfDesign]) -> FaultSce
 
 
 def sampled_text(table: Survival) -> str:
-    """`Tried at only 4 of 20 places: machine down, region down.`; empty if no place was left out."""
+    """`Tried at only 4 of 20 targets: machine down, region down.`; empty if no place was left out."""
     titles_by_share: dict[str, list[str]] = {}
     for row in table.failures:
         if share := _share_tried(row, table.designs):
@@ -54,11 +54,11 @@ def sampled_text(table: Survival) -> str:
 
 
 def _share_tried(row: Scenario, all_designs: Sequence[str]) -> str:
-    """`4 of 20 places`, or `4 of 20 places for raft and 4 of 9 places for dynamo`; empty if all were tried."""
+    """`4 of 20 targets`, or `4 of 20 targets for raft and 4 of 9 targets for dynamo`; empty if all were tried."""
     designs_by_share: dict[str, list[str]] = {}
     for design, cell in zip(all_designs, row.cells, strict=True):
         if cell.places_in_all:
-            designs_by_share.setdefault(f"{len(cell.places):,} of {cell.places_in_all:,} places", []).append(design)
+            designs_by_share.setdefault(f"{len(cell.places):,} of {cell.places_in_all:,} targets", []).append(design)
     texts = []
     for share, designs in designs_by_share.items():
         texts.append(f"{share} for {', '.join(designs)}" if len(designs) < len(all_designs) else share)

@@ -2,5 +2,5 @@
 
 timeline.py  the strips of a run or a group: the faults, the users and the leader. Start here
 users.py     which users share a strip
-marks.py     the characters for what users got
+marks.py     the characters for what users saw
 """

@@ -34,7 +34,7 @@ KEYS = {
     STALE: "some stale",
     MOSTLY_STALE: "most reads stale",
     SLOW: "slow",
-    SOMETIMES: "harm in some seeds",
+    SOMETIMES: "impact in some seeds",
     HEAL: "last fault ends",
 }
 STYLES = {FINE: "green", HEAL: "dim"} | dict.fromkeys(HEIGHTS, "red")  # the others are yellow

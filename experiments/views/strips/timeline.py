@@ -1,4 +1,4 @@
-"""Strips of characters over time: the faults, what users got, and the leader.
+"""Strips of characters over time: the faults, what users saw, and the leader.
 
 The measured time of a run is divided into STEPS equal steps, and a strip has one character for each. Variants whose
 faults come at the same times form a block, with one time axis and one set of strips for the faults.

@@ -16,7 +16,7 @@ MOST_WITH_RANGES = 2  # designs; more are only counted
 
 
 def lag_line(summaries: Sequence[Summary], by_design: Mapping[str, Sequence[Summary]]) -> str:
-    """`The machine was late at 5 s. Its lag leaves open latency p99 (under 171 ms).`; empty without such lag.
+    """`Scheduling delay makes latency p99 (under 171 ms) uncertain.`, and when the machine was overloaded; or empty.
 
     Args:
         summaries: all runs of the table.
@@ -27,10 +27,10 @@ def lag_line(summaries: Sequence[Summary], by_design: Mapping[str, Sequence[Summ
     left_open = "; ".join(_left_open(by_design))
     late_runs = [summary for summary in summaries if has_large_lag(summary)]
     if not late_runs:
-        return f"The machine's lag leaves open {left_open}." if left_open else ""
+        return f"Scheduling delay makes {left_open} uncertain." if left_open else ""
     in_runs = f" in {len(late_runs)} of {len(summaries)} runs" if len(late_runs) < len(summaries) else ""
-    sentence = f"The machine was late{_when(late_runs)}{in_runs}."
-    return f"{sentence} Its lag leaves open {left_open}." if left_open else sentence
+    sentence = f"The machine was overloaded{_when(late_runs)}{in_runs}."
+    return f"{sentence} Scheduling delay makes {left_open} uncertain." if left_open else sentence
 
 
 def _when(summaries: Sequence[Summary]) -> str:

@@ -17,8 +17,8 @@ from splitbrain.experiments.views.tables.lag_words import lag_line
 from splitbrain.experiments.views.tables.table import HarmTable
 
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
-OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
-ENDED_EARLY = "Losses were not checked in a run that ended before its final reads."
+OTHERS_NOT_CHECKED = "Other data loss was not checked: add `final: {}` to the file."
+ENDED_EARLY = "Data loss was not checked in a run that ended before its final reads."
 NONE_FOUND = "No lost write was found, but a register can hide one; the workload `set` can't."
 MAY_HIDE = "A register can hide a lost write; the workload `set` can't."
 NONE_LOST = "No write was lost."

@@ -24,10 +24,9 @@ CALM = "without a fault"
 CHECKS = "at the end"
 LEAST_BESIDE_STRIP = 0.25  # of the first caption's severity
 
-NO_HARM = Statement("no harm", "fine", has_column=True)
-ALL_ANSWERED = Statement(
-    "answers as usual", "fine", has_column=True
-)  # in its place, if a check failed or data was lost
+NO_HARM = Statement("no impact", "fine", has_column=True)
+# In its place, if a check failed or data was lost.
+ALL_ANSWERED = Statement("responses as without faults", "fine", has_column=True)
 NOT_SEEN = Statement("not seen before the first fault", "fine", has_column=True)
 
 
@@ -35,7 +34,7 @@ class Caption(NamedTuple):
     """One of a cell's worst facts, in few words."""
 
     text: str  # beside a strip: `eu down 3 s`
-    phrase: str  # under a chart, which leaves more room: `no answers in eu for 3 s`
+    phrase: str  # under a chart, which leaves more room: `outage in eu for 3 s`
     kind: Literal["down", "failed", "refused", "slow", "stale", "throughput"]
     users: frozenset[UserGroup]
     values: tuple[float, ...]  # the numbers of its text
@@ -55,7 +54,7 @@ class InShort(NamedTuple):
     captions: tuple[Caption, ...] = ()
     unserved: int = 0  # the failed and refused requests, unless a caption counts them all
     cause: Cause | None = None  # of those
-    without_captions: str = ""  # `as usual`, if that is not just what the cell says
+    without_captions: str = ""  # `as without faults`, if that is not just what the cell says
 
     @property
     def beside_strip(self) -> list[Caption]:
@@ -84,7 +83,7 @@ class HarmCell(NamedTuple):
 
     @property
     def gravity(self) -> tuple[float, ...]:
-        """A key that sorts the worst of some places last. Among equals, one that says more than `no harm` is worse."""
+        """A key that sorts the worst of some places last. Among equals, one that says more than `no impact` is worse."""
         return (*self.design_cell.gravity, not self.is_fine) if self.design_cell else ()
 
 

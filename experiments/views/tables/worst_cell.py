@@ -1,6 +1,6 @@
 """Sums up a design's column of a table in one cell.
 
-For example: `check linearizable fails; 5-14 s: n1 killed: no answers for 9 s (540 failed); repair: not finished`.
+For example: `check linearizable fails; 5-14 s: n1 killed: outage for 9 s (540 failed); repair: not finished`.
 """
 
 from splitbrain.experiments.results.harms.cells.statement import Statement

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Valid
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.results.overview.cell import VariantCell, mark_text
 from splitbrain.experiments.views.designs.texts import lines_of
 from splitbrain.experiments.views.tables.text_table import GAP, SMALL_GAP, TextTable, natural_width
 from splitbrain.experiments.views.terminal.shift_picture import LEAST_WIDTH, LEGEND, picture
@@ -52,9 +52,9 @@ def _print_users(out: Console, part: Comparison) -> None:
 
 
 def _marked_text(cell: VariantCell) -> Text:
-    """A cell with its mark, in the colour of the mark's last word: `probably worse` looks like `worse`."""
+    """A cell with its mark, in the colour of the mark's last word: `likely worse` looks like `worse`."""
     _, _, word = cell.mark.rpartition(" ")
-    return Text(f"{cell.text} {cell.mark}".rstrip(), STYLES.get(word, ""))
+    return Text(f"{cell.text} {mark_text(cell.mark)}".rstrip(), STYLES.get(word, ""))
 
 
 def _print_heading(out: Console, comparison: Comparison, part: Comparison, letter: str) -> None:

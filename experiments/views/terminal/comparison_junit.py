@@ -28,7 +28,7 @@ def junit(comparison: Comparison, gate: Gate | None = None) -> bytes:
         suite = ElementTree.SubElement(root, "testsuite", name=title)
         _add_results(suite, comparison, part, letter)
         _add_problem(suite, "clients are comparable", "skipped", comparison.warnings)
-        _add_problem(suite, "all cells are comparable", "skipped", not_compared[letter])
+        _add_problem(suite, "all results are comparable", "skipped", not_compared[letter])
         _add_problem(suite, "all runs finished", "failure", comparison.lost)
         if gate and gate.outcome == "undecided" and not gate.ok and suite is root[0]:  # once for all sides
             _add_problem(suite, "the gate is decided", "failure", [gate.reason])

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.designs.table import has_design_table
 from splitbrain.experiments.compare.sides.pairing import BASELINE
 from splitbrain.experiments.measure.metric_titles import title_of
-from splitbrain.experiments.results.overview.cell import VariantCell
+from splitbrain.experiments.results.overview.cell import VariantCell, mark_text
 from splitbrain.experiments.views.decision.screen import decision_markdown
 from splitbrain.experiments.views.designs.sides import ShownComparison
 from splitbrain.experiments.views.designs.texts import facts, lines_of
@@ -79,7 +79,7 @@ def _users(part: Comparison) -> Iterator[str]:
 
 
 def _cell(cell: VariantCell) -> str:
-    return Markdown(f"{escaped(cell.text)} {bold(cell.mark)}") if cell.mark else cell.text
+    return Markdown(f"{escaped(cell.text)} {bold(mark_text(cell.mark))}") if cell.mark else cell.text
 
 
 def _differences(comparison: Comparison) -> Iterator[str]:

@@ -149,8 +149,8 @@ def store_option_of(store: Path) -> str:
 def more_and_page(arguments: str, width: int) -> list[str]:
     """The commands that show more of some runs, and open their page; in one line if that fits."""
     show, report = f"splitbrain show {arguments}", f"splitbrain report {arguments} --open"
-    both = f"more: `{show}`; page: `{report}`"
-    return [both] if len(both) <= width else [f"more:   {show}", f"page:   {report}"]
+    both = f"more: `{show}`; report: `{report}`"
+    return [both] if len(both) <= width else [f"more:   {show}", f"report: {report}"]
 
 
 def _outcomes(done: Sequence[Finished], ending: Ending) -> TextTable:

@@ -39,7 +39,7 @@ def print_harms(out: Console, periods: PeriodsView, ending: Ending = NO_ENDING) 
 
 
 def print_metrics_heading(out: Console) -> None:
-    """Set the tables of metrics apart from the account of what users got."""
+    """Set the tables of metrics apart from the account of what users saw."""
     print_lines(out, [Text("Raw metrics and checks", "bold"), ""])
 
 

@@ -107,7 +107,7 @@ def run_view(out: Console, path: Path, run: Run, *, periods: PeriodsView, series
             out.print(left_out, soft_wrap=True)
         if summary.effects and summary.effects.refused:
             reasons = (f"{row.cells[0].text} {row.title}" for row in reason_rows([[summary]]))
-            out.print(f"refusals count as answers; by reason: {'; '.join(reasons)}", soft_wrap=True)
+            out.print(f"refusals count as responses; by reason: {'; '.join(reasons)}", soft_wrap=True)
         if costs := _costs_line(summary):
             out.print(costs, soft_wrap=True)
         if (services := services_table(plan, summary.metrics, cell)) is not None:

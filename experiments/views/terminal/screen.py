@@ -135,7 +135,7 @@ def _commands(done: Sequence[Finished], group: str, total: int, width: int) -> I
         yield replay_of(first.path, fabric=first.plan.fabric, repeats=known_to_repeat(first.plan))
     arguments = shlex.quote(group or first.summary.run) + store_option_of(first.path.parent)
     if any(_is_blame_open(run) for run in done):
-        yield f"steps overlap; to measure which one hurt: `splitbrain why {arguments}`"
+        yield f"steps overlap; to measure the impact of each: `splitbrain why {arguments}`"
     yield from more_and_page(arguments, width)
 
 

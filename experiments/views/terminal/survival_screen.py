@@ -88,7 +88,7 @@ def print_survival(
     if is_full:
         if _texts(harms.by_place()) != _texts(harms):
             by_place = harms.by_place()._replace(more=())
-            print_lines(out, ["", Text("All harms at each place", "bold"), *table_lines(by_place, width), ""])
+            print_lines(out, ["", Text("Impact at each target", "bold"), *table_lines(by_place, width), ""])
         print_claims(out, together.claims)
     print_lines(out, commands)
 
@@ -154,6 +154,6 @@ def _commands(table: Survival, group: str, width: int, *, is_full: bool) -> Iter
     design, selector, place = gravest_place(table)
     variant = f" --variant {shlex.quote(design)}" if len(table.designs) > 1 else ""
     can_try = place.design_cell.topics and not why_no_changes(place.shown[0])
-    command = "why:    splitbrain why" if can_try else "cell:   splitbrain show"
+    command = "why:    splitbrain why" if can_try else "result: splitbrain show"
     yield f"{command} {group}{variant} --scenario {shlex.quote(selector.partition('@')[0])}"
-    yield from [f"page:   splitbrain report {group} --open"] if is_full else more_and_page(group, width)
+    yield from [f"report: splitbrain report {group} --open"] if is_full else more_and_page(group, width)

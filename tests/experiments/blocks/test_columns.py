@@ -61,18 +61,18 @@ def without_leader(seconds, **fields):
     [
         ("failed", down, "300"),
         ("refused", lambda size: cut(Hit(5, 5 + size, "refused")), "300"),
-        ("no answers", down, "3 s"),
+        ("total outage", down, "3 s"),
         ("p50", lambda size: cut(taking(10 * size, 5, 10)), "30 ms"),
-        ("slowest answer", lambda size: cut(taking(100 * size, 6, 7, every=10)), "300 ms"),
+        ("max latency", lambda size: cut(taking(100 * size, 6, 7, every=10)), "300 ms"),
         ("stale reads", lambda size: cut(stale(5, 5 + size)), "60% (150)"),
         ("stale for", lambda size: cut(stale(5, 5 + size)), "3 s"),
         ("leader", without_leader, "new after 3 s"),
         ("leader", lambda size: without_leader(size, is_failover=False), "none for 3 s"),
         ("failed", lambda size: down(size) if size > 2 else cut(), "300"),
         ("failed", lambda size: down(size) if size > 3 else cut(), "0"),
-        ("no answers", lambda size: down(size) if size in (2, 3, 4) else cut(), "2 s"),
-        ("no answers", lambda size: down(size) if size in (2, 4) else cut(), "0"),
-        ("worst run", lambda size: down(size) if size in (2, 4) else cut(), "400 failed, 4 s without answers"),
+        ("total outage", lambda size: down(size) if size in (2, 3, 4) else cut(), "2 s"),
+        ("total outage", lambda size: down(size) if size in (2, 4) else cut(), "0"),
+        ("worst run", lambda size: down(size) if size in (2, 4) else cut(), "400 failed, total outage 4 s"),
     ],
 )
 def test_a_column_has_the_median_of_the_seeds(title, make, text):
@@ -84,7 +84,7 @@ def test_a_column_has_the_median_of_the_seeds(title, make, text):
     [
         ("writes lost", lambda size: [grave("lost", count=size)], "5"),
         ("writes lost", lambda size: [grave("lost", count=size, is_lower_bound=True)], "at least 5"),
-        ("messages doubled", lambda size: [grave("doubled", item="message", count=size)], "5"),
+        ("messages duplicated", lambda size: [grave("doubled", item="message", count=size)], "5"),
         ("check set", lambda size: [grave("check", check="set")] * (size > 4), "fails in 3/5 runs"),
         ("worst run", lambda size: [grave("lost", count=size)], "9 writes lost"),
         ("writes lost", lambda size: [grave("lost", count=size)] * (size > 4), "5"),
@@ -100,7 +100,7 @@ def test_equal_rows_merge_an_unharmed_design_has_numbers_and_a_cause_stands_belo
     saturated = down(2, is_saturated=True)
     assert lines(block(saturated, cut(), saturated, cut())) == [
         "5-10 s: cut",
-        "failed no answers p50",
+        "failed total outage p50",
         "a, c 200 2 s 4 ms",
         "b, d 0 0 4 ms",
         "- a, c: n1 is saturated",
@@ -108,7 +108,7 @@ def test_equal_rows_merge_an_unharmed_design_has_numbers_and_a_cause_stands_belo
 
 
 def test_a_block_that_harms_nobody_takes_one_line():
-    assert lines(block(cut(), cut(), cut())) == ["5-10 s: cut: no harm"]
+    assert lines(block(cut(), cut(), cut())) == ["5-10 s: cut: no impact"]
 
 
 def test_the_time_without_a_fault_has_each_design_s_p50():
@@ -120,19 +120,19 @@ def test_failures_split_by_region_and_their_sum_comes_first():
         "failed all": ["100", "150", "0"],
         "failed eu": ["100", "0", "0"],
         "failed us": ["0", "150", "0"],
-        "no answers eu": ["2 s", "0", "0"],
-        "no answers us": ["0", "3 s", "0"],
+        "total outage eu": ["2 s", "0", "0"],
+        "total outage us": ["0", "3 s", "0"],
         "p50": ["4 ms", "4 ms", "4 ms"],
     }
 
 
 def test_a_measure_that_differs_for_one_group_has_a_column_for_each_region_and_kind_of_request():
     found = columns(block(down(4, who="eu read"), down(3)))
-    assert {title: texts for title, texts in found.items() if title.startswith("no answers")} == {
-        "no answers eu reads": ["4 s", "3 s"],
-        "no answers eu writes": ["0", "3 s"],
-        "no answers us reads": ["0", "3 s"],
-        "no answers us writes": ["0", "3 s"],
+    assert {title: texts for title, texts in found.items() if title.startswith("total outage")} == {
+        "total outage eu reads": ["4 s", "3 s"],
+        "total outage eu writes": ["0", "3 s"],
+        "total outage us reads": ["0", "3 s"],
+        "total outage us writes": ["0", "3 s"],
     }
 
 
@@ -151,8 +151,8 @@ def test_one_region_s_stale_reads_never_stand_beside_everybody_s():
 
 def test_a_region_that_only_some_seeds_hit_is_named_for_the_worst_run():
     found = columns(block([down(2, who=region) for region in ("eu", "us", "eu")], cut()))
-    assert (found["no answers eu"][0], found["no answers us"][0]) == ("2 s", "0")
-    assert found["worst run"][0] == "2 s without answers in us"
+    assert (found["total outage eu"][0], found["total outage us"][0]) == ("2 s", "0")
+    assert found["worst run"][0] == "total outage 2 s in us"
 
 
 def test_stale_reads_that_need_no_fault_are_counted_like_any_others():
@@ -162,12 +162,12 @@ def test_stale_reads_that_need_no_fault_are_counted_like_any_others():
 
 def test_a_design_without_answers_has_no_latency_and_no_share_of_stale_reads():
     found = columns(block(cut(taking(80, 5, 10), stale(5, 10, wait_ms=80)), down(5)))
-    assert [found[title][1] for title in ("p50", "slowest answer", "stale reads")] == ["-", "-", "-"]
+    assert [found[title][1] for title in ("p50", "max latency", "stale reads")] == ["-", "-", "-"]
 
 
 def test_the_slowest_answer_includes_those_that_waited_out_an_outage():
     found = columns(block(cut(Hit(5, 7, until_s=7)), cut()))
-    assert (found["failed"], found["slowest answer"]) == (["0", "0"], ["2 s", "4 ms"])
+    assert (found["failed"], found["max latency"]) == (["0", "0"], ["2 s", "4 ms"])
 
 
 @pytest.mark.parametrize(
@@ -182,12 +182,12 @@ def test_the_slowest_answer_includes_those_that_waited_out_an_outage():
 )
 def test_the_longest_outage_has_a_column_if_it_is_not_the_time_without_answers(hits, period, in_period, longest):
     found = columns(block(cut(*hits), cut(), period=period))
-    assert (found["no answers"], found.get("longest outage")) == ([in_period, "0"], longest)
+    assert (found["total outage"], found.get("longest outage")) == ([in_period, "0"], longest)
 
 
 def test_of_outages_that_began_at_different_times_the_longest_is_shown():
     found = columns(block(cut(failed(9, 13, who="eu"), failed(5, 13, who="us")), cut(), period=2))
-    assert (found["no answers"], found["longest outage"]) == (["3 s", "0"], ["8 s in all", "-"])
+    assert (found["total outage"], found["longest outage"]) == (["3 s", "0"], ["8 s in all", "-"])
 
 
 def test_users_in_an_outage_do_not_get_the_p50_of_others():
@@ -203,7 +203,7 @@ def test_the_p50_includes_the_waits_in_an_outage():
 def test_a_healed_period_has_the_time_for_which_answers_were_slow():
     designs = cut(taking(90, 10, 13)), cut(taking(90, 10, 20)), cut(taking(90, 10, 13, every=20)), cut()
     assert columns(block(*designs, period=2))["slow for"] == [
-        "3 s (100% of answers take 90 ms)",
+        "3 s (100% of requests take 90 ms)",
         "to the end",
         "-",
         "-",
@@ -212,7 +212,7 @@ def test_a_healed_period_has_the_time_for_which_answers_were_slow():
 
 def test_a_slow_minority_shows_although_the_p50_is_as_usual():
     designs = cut(taking(90, 5, 10, every=3)), cut(taking(90, 5, 10, every=3, who="write")), cut(taking(90, 5, 10))
-    expected = ["5 s (34% of answers take 90 ms)", "5 s (34% of writes take 90 ms)", "throughout"]
+    expected = ["5 s (34% of requests take 90 ms)", "5 s (34% of writes take 90 ms)", "throughout"]
     assert columns(block(*designs))["slow for"] == expected
 
 
@@ -255,7 +255,7 @@ def test_deliveries_are_never_blended_with_requests():
     hits = failed(5, 7, who="us write"), failed(5, 6, who="eu read"), taking(90, 8, 10, who="us write")
     found = columns(block(cut(*hits, **WITH_DELIVERIES), cut(**WITH_DELIVERIES)))
     assert (found["failed requests eu reads"], found["failed deliveries"]) == (["25", "0"], ["50", "0"])
-    assert (found["slowest answer"], found["slowest delivery"]) == (["4 ms", "4 ms"], ["90 ms", "4 ms"])
+    assert (found["max latency"], found["slowest delivery"]) == (["4 ms", "4 ms"], ["90 ms", "4 ms"])
 
 
 def test_a_closed_loop_has_its_mean_rate_its_lowest_and_how_long_it_was_low():
@@ -274,7 +274,7 @@ def late(run):
 def test_what_is_unknown_or_not_tested_never_merges_with_no_harm():
     skipped = cut().with_summary(effects=Effects(steps=(StepRecord(place="0", fault="kill", outcome="skipped"),)))
     assert lines(scenario_block(cut(), skipped, late(cut()), cut().without_requests(), {}))[1:6] == [
-        "a no harm",
+        "a no impact",
         "b not tested",
         "c slowness unknown",
         "d the requests can't be read",
@@ -289,7 +289,11 @@ def test_beside_a_harm_a_design_that_shows_nothing_has_words_and_no_zeros():
 
 
 def test_a_doubt_keeps_equal_numbers_apart():
-    assert lines(block(down(2), late(down(2))))[2:] == ["a 200 2 s 4 ms", "b 200 2 s 4 ms", "- b: the machine was late"]
+    assert lines(block(down(2), late(down(2))))[2:] == [
+        "a 200 2 s 4 ms",
+        "b 200 2 s 4 ms",
+        "- b: the machine was overloaded",
+    ]
 
 
 def test_a_loss_that_was_not_checked_is_not_zero():
@@ -310,14 +314,14 @@ def test_a_scenario_s_answers_after_the_heal_are_remarks():
     found = columns(of_block)
     assert (found["p50"], found["stale reads"]) == (["4 ms", "4 ms"], ["100% (250)", "100% (250)"])
     assert of_block.remarks == (
-        (0, "after the heal, answers take 40 ms, to the end"),
+        (0, "after the heal, latency 40 ms, to the end"),
         (1, "after the heal, all reads stale for 10 s, to the end (500)"),
     )
 
 
 def test_a_scenario_has_the_time_to_recover_after_its_heal():
     of_block = scenario_block([cut(taking(90, 10, 13)), cut()], [cut(), cut()], calm=[[made()] * 2] * 2)
-    assert lines(of_block)[-1] == "- a: after the heal, in 1 of 2 runs, for 3 s, all answers take 90 ms"
+    assert lines(of_block)[-1] == "- a: after the heal, in 1 of 2 runs, for 3 s, all requests take 90 ms"
 
 
 def test_failures_under_an_overlapping_step_are_not_in_the_block_before():
@@ -340,7 +344,7 @@ def test_a_narrow_screen_has_every_measure_with_fewer_splits(width, rows):
     (view,) = arranged_blocks(blocks_of_rows(table.rows[1:2], table), width)
     shown = block_lines(view, width)
     titles = [group.title for band in view.bands for group in band.groups]
-    assert titles == ["failed", "no answers", "p50", "slowest answer", "stale reads"]
+    assert titles == ["failed", "total outage", "p50", "max latency", "stale reads"]
     assert [" ".join(line.plain.split()) for line in shown if line.plain.startswith("a ")] == rows
     assert max(line.cell_len for line in shown) <= width
 
@@ -353,7 +357,7 @@ def test_one_block_for_all_places_has_each_design_at_its_worst():
     ]
     table = scenarios_of({"kill": designs}, with_measures=True)
     assert lines(worst_place_blocks([table.rows], table).block(0))[1:] == [
-        "worst at writes lost failed no answers p50",
+        "worst at writes lost failed total outage p50",
         "a us 0 700 7 s -",
         "b eu 4 100 1 s 4 ms",
         "c any 0 300 3 s 4 ms",
@@ -363,7 +367,7 @@ def test_one_block_for_all_places_has_each_design_at_its_worst():
 def test_markdown_and_json_have_the_same_entries_and_names_stay_text():
     of_block = block(down(2), cut())._replace(designs=("a|*b*", "c"))
     assert list(block_markdown(arranged(of_block)))[3:] == [
-        "|  | failed | no answers | p50 |",
+        "|  | failed | total outage | p50 |",
         "| --- | --- | --- | --- |",
         r"| a\|\*b\* | 200 | 2 s | 4 ms |",
         "| c | 0 | 0 | 4 ms |",

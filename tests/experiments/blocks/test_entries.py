@@ -14,4 +14,4 @@ def test_a_design_without_a_loss_shows_0_only_if_its_runs_would_show_one():
     cells = [BlockCell(lost), *map(BlockCell, others), BlockCell(result(), usual=lost)]
     (group,) = loss_groups(cells)
     texts = [entry.text for entry in group.columns[0].entries]
-    assert texts == ["7", "0", "not checked", "not checked", "-", "as usual"]
+    assert texts == ["7", "0", "not checked", "not checked", "-", "as without faults"]

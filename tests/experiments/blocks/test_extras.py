@@ -58,7 +58,7 @@ def test_the_outcomes_of_commands_come_first_and_are_remarks_in_a_narrow_block()
 
 def test_a_block_gets_no_column_for_outcomes_that_its_words_already_say():
     block = with_outcomes((cut(),), (cut(), DONE))
-    assert (block.groups, block.words) == ((), ("no harm", "no harm; done after 2 s"))
+    assert (block.groups, block.words) == ((), ("no impact", "no impact; done after 2 s"))
 
 
 @pytest.mark.parametrize(
@@ -69,10 +69,10 @@ def test_a_block_gets_no_column_for_outcomes_that_its_words_already_say():
         (failing, (0, 2, 0), ["2 failed"]),
         (losing, (10, 15, 2), ["15 writes lost"]),
         (losing, (10, 14, 2), []),
-        (down, (4, 6.4, 1), ["640 failed, 6.4 s without answers"]),  # half as much again, and 0.3 s more
+        (down, (4, 6.4, 1), ["640 failed, total outage 6.4 s"]),  # half as much again, and 0.3 s more
         (down, (4, 6.2, 1), ["620 failed"]),
         (down, (4, 5.9, 1), []),
-        (down, (8, 15, 1), ["1,500 failed, > 15 s without answers"]),
+        (down, (8, 15, 1), ["1,500 failed, total outage > 15 s"]),
     ],
 )
 def test_the_worst_run_is_shown_only_if_it_is_far_worse_than_the_median(make, sizes, expected):
@@ -82,7 +82,7 @@ def test_the_worst_run_is_shown_only_if_it_is_far_worse_than_the_median(make, si
 def test_the_worst_run_lists_the_gravest_harm_first_and_is_a_remark_in_a_narrow_block():
     usual, worst = down(2).having(grave("lost", count=4)), down(8).having(grave("lost", count=64))
     (group,) = worst_run_groups({}, [usual, worst, usual], [usual, usual])
-    text = "64 writes lost, 800 failed, 8 s without answers"
+    text = "64 writes lost, 800 failed, total outage 8 s"
     assert texts(group) == ["-", text, "-"]
     assert (group.narrower.columns, group.narrower.remarks) == ((), (Remark(1, f"in the worst run, {text}"),))
 
@@ -103,13 +103,13 @@ def test_each_design_is_shown_at_its_own_worst_place():
 
 def test_a_failure_that_harms_nowhere_has_no_worst_place():
     block = at_places((0, 0), (0, 0), (0, 0))
-    assert (block.groups, block.words) == ((), ("no harm", "no harm"))
+    assert (block.groups, block.words) == ((), ("no impact", "no impact"))
 
 
 def test_markdown_repeats_a_title_in_each_head_and_pads_a_row_of_words():
     waits = Group("", "wait", (Column("eu", (Entry("1"), BLANK)), Column("us", (Entry("2"), BLANK))))
     counts = single_column("", "failed", [Entry("3"), BLANK])
-    block = Block("kill", ("a", "b"), (waits, counts), ("", "no harm"), remarks=(Remark(0, "late"),), corner="w")
+    block = Block("kill", ("a", "b"), (waits, counts), ("", "no impact"), remarks=(Remark(0, "late"),), corner="w")
     assert list(block_markdown(arranged(block))) == [
         "",
         "**kill**",
@@ -117,19 +117,19 @@ def test_markdown_repeats_a_title_in_each_head_and_pads_a_row_of_words():
         "| w | wait: eu | wait: us | failed |",
         "| --- | --- | --- | --- |",
         "| a | 1 | 2 | 3 |",
-        "| b | no harm |  |  |",
+        "| b | no impact |  |  |",
         "",
         "- a: late",
     ]
 
 
 def test_markdown_has_one_line_for_words_that_all_designs_share():
-    assert list(block_markdown(arranged(Block("kill", ("a", "b"), (), ("no harm", "no harm"))))) == [
+    assert list(block_markdown(arranged(Block("kill", ("a", "b"), (), ("no impact", "no impact"))))) == [
         "",
-        "**kill**: no harm",
+        "**kill**: no impact",
     ]
 
 
 def test_markdown_leaves_out_an_empty_title_and_gives_words_a_column():
-    lines = block_markdown(arranged(Block("", ("a", "b"), (), ("no harm", "not tested"))))
-    assert list(lines) == ["", "|  |  |", "| --- | --- |", "| a | no harm |", "| b | not tested |"]
+    lines = block_markdown(arranged(Block("", ("a", "b"), (), ("no impact", "not tested"))))
+    assert list(lines) == ["", "|  |  |", "| --- | --- |", "| a | no impact |", "| b | not tested |"]

@@ -83,7 +83,7 @@ def test_no_loss_is_a_zero_only_where_the_runs_show_it():
         BlockCell(result(), usual=result(loss)),
         BlockCell(whole([run(), run(checks_losses=False)])),
     ]
-    assert texts(loss_groups(cells)) == ["3", "0", "-", "unknown", "as usual", "not checked"]
+    assert texts(loss_groups(cells)) == ["3", "0", "-", "unknown", "as without faults", "not checked"]
 
 
 def test_a_check_passes_only_where_every_run_says_so():
@@ -97,7 +97,13 @@ def test_a_check_passes_only_where_every_run_says_so():
 
     failing = BlockCell(whole([run(), run(grave("check", check="order"))]))
     cells = [failing, judged(True, True), judged(True, False), judged(True, None), judged(True, "unknown")]
-    assert texts(check_groups(cells)) == ["fails in 1/2 runs", "passes", "fails, as usual", "not checked", "unknown"]
+    assert texts(check_groups(cells)) == [
+        "fails in 1/2 runs",
+        "passes",
+        "fails, as without faults",
+        "not checked",
+        "unknown",
+    ]
 
 
 @pytest.mark.parametrize(

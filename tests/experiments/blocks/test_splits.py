@@ -75,13 +75,13 @@ def test_all_blocks_have_the_columns_and_the_rows_that_any_of_them_needs(width):
     designs = [under_two_faults(*hits) for hits in ([outage], [outage, slowdown], [slowdown], [outage])]
     first, second = (view.bands for view in arranged_blocks(blocks(*designs), width))
     assert [band.groups for band in first] == [band.groups for band in second]
-    assert {"failed", "no answers", "p50"} <= {group.title for band in first for group in band.groups}
+    assert {"failed", "total outage", "p50"} <= {group.title for band in first for group in band.groups}
     assert [row.name for row in first[0].rows] == [row.name for row in second[0].rows] == ["a, d", "b", "c"]
 
 
 def test_a_time_without_answers_is_marked_if_its_column_has_users_who_had_less():
     stacked = blocks(cut(failed(5, 9, who="eu read")), cut(failed(5, 8))).stacked
-    (group,) = (group for group in stacked.groups if group.title == "no answers")
+    (group,) = (group for group in stacked.groups if group.title == "total outage")
     texts = [{column.head: [entry.text for entry in column.entries] for column in form.columns} for form in group.forms]
     assert texts[0]["eu reads"] == ["4 s", "3 s"]
     assert texts[1:] == [{"eu": ["4 s*", "3 s"], "us": ["0", "3 s"]}, {"": ["4 s*", "3 s"]}]

@@ -235,7 +235,7 @@ def test_no_gate_passes_on_a_run_that_lost_its_clients():
     a = [{}] * 5
     b = [*a[1:], a[0] | {"lost_clients": (LostClient(node="c1", region="lan", time_ns=1),)}]
     assert gate(a, a).outcome == "passed"
-    assert str(gate(a, b)) == "gate undecided, so it fails: b lost clients with a host; run it again"
+    assert str(gate(a, b)) == "gate undecided, so it fails: b lost clients with a worker process; run it again"
 
 
 @pytest.mark.parametrize(
@@ -265,8 +265,8 @@ def test_doubles_have_a_phrase_and_fail_the_gate_but_not_the_run(tmp_path):
     assert (ran.code, once, twice > 1) == (0, 0, True)
     compared = splitbrain("compare", "--fail-on", "worse", store=tmp_path)
     assert compared.code == 1
-    assert f"{twice:.0f} messages doubled" in compared.out
-    assert f"gate failed: twice doubles {twice:.0f} messages, not 0" in compared.out
+    assert f"{twice:.0f} messages duplicated" in compared.out
+    assert f"gate failed: twice duplicates {twice:.0f} messages, not 0" in compared.out
 
 
 @pytest.mark.parametrize(("web", "outcome"), [("Rare", "failed"), ("Rarer", "failed"), ("Web", "passed")])
@@ -307,7 +307,9 @@ def test_room_for_a_loss_of_availability_leaves_the_gate_undecided(tmp_path):
     (row,) = (row for row in compared.document["metrics"] if row["name"] == "availability")
     assert row["difference_low"] < -row["least"]
     assert (compared.code, compared.document["outcomes"][0]["outcome"]) == (0, "undecided")
-    assert "share answered got worse; run each side with the same 10 seeds" in compared.document["gate"]["reason"]
+    assert (
+        "percentage answered got worse; run each design with the same 10 seeds" in compared.document["gate"]["reason"]
+    )
 
 
 def gate_on(text, tmp_path, *options):

@@ -67,7 +67,7 @@ def test_each_kind_of_harm_is_listed_once_under_the_name_of_its_only_metric():
     assert [kind[:2] for kind in anomalies_in([run(*harms), run(*harms)])] == [
         ("lost_messages", "lost messages"),
         ("writes_lost", "overwritten writes"),
-        ("events_doubled", "doubled events"),
+        ("events_doubled", "duplicated events"),
     ]
 
 

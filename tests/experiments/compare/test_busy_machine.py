@@ -37,7 +37,7 @@ def test_the_same_stalls_fail_a_gate_only_if_no_host_reports_them(keys, metrics,
     for sides in ((idle, busy), (busy, idle)):
         decided = gate(*sides, "change", metrics=metrics)
         assert decided.outcome == "undecided"
-        assert decided.reason.startswith("the machine was late for busy")
+        assert decided.reason.startswith("the machine was overloaded for busy")
 
 
 def test_a_regression_fails_a_gate_beside_some_lag(tmp_path):
@@ -72,7 +72,7 @@ def test_a_machine_that_was_too_small_gets_its_note(tmp_path):
     idle = made_run(tmp_path, 10, metrics={"latency_p50_ms": 3.0})
     late = made_run(tmp_path, 10, metrics={"latency_p50_ms": 180.0, "host_lag_p99_ms": 70.0}, too_small=True)
     screen = " ".join(splitbrain("compare", idle.path, late.path).out.split())
-    assert "The machine was late in 1 of 2 runs" in screen
+    assert "The machine was overloaded in 1 of 2 runs" in screen
     assert "under 180 ms" in screen
 
 
@@ -97,7 +97,7 @@ def test_a_side_is_not_worse_while_lag_may_hide_its_gain(tmp_path):
     assert gate_of(comparison, "worse").outcome == "failed"
 
 
-@pytest.mark.parametrize(("keys", "share"), [({}, "availability"), (CLOSED_LOOP, "share served")])
+@pytest.mark.parametrize(("keys", "share"), [({}, "availability"), (CLOSED_LOOP, "percentage on time")])
 def test_an_open_number_gets_no_change_and_no_sentence(keys, share, tmp_path):
     idle = side("idle", tmp_path, seeds=1, **keys)
     stopped = side("stopped", tmp_path, stalls(1_200, 1_200), seeds=1, **keys)

@@ -66,15 +66,15 @@ def clause(measure, baseline, side, **options):
 @pytest.mark.parametrize(
     ("baseline", "side", "expected"),
     [
-        (measured(), down(3), "gives no answers for 3 s, not 0 s"),
-        (down(2), down(3), "gives no answers for 3 s, not 2 s"),
-        (down_in_eu(2), down_in_eu(3), "gives no answers in eu for 3 s, not 2 s"),
-        (down(2), down(3) | NEVER_BACK, "gives no answers for at least 3 s, not 2 s"),
-        (measured(), measured(eu_s=3, us_s=2.5), "gives no answers for 3 s, not 0 s"),
-        (measured(), measured(eu_s=3, us_s=2), "gives no answers in eu for 3 s, not 0 s"),
-        (down_in_eu(2), down(3), "gives no answers in us for 3 s, not 0 s"),
-        (measured(eu_s=8, us_s=1), measured(eu_s=9, us_s=4), "gives no answers in us for 4 s, not 1 s"),
-        (measured(failed=50), down(3), "gives no answers for 3 s, not 0 s"),
+        (measured(), down(3), "has a total outage of 3 s, not 0 s"),
+        (down(2), down(3), "has a total outage of 3 s, not 2 s"),
+        (down_in_eu(2), down_in_eu(3), "has a total outage of 3 s in eu, not 2 s"),
+        (down(2), down(3) | NEVER_BACK, "has a total outage of at least 3 s, not 2 s"),
+        (measured(), measured(eu_s=3, us_s=2.5), "has a total outage of 3 s, not 0 s"),
+        (measured(), measured(eu_s=3, us_s=2), "has a total outage of 3 s in eu, not 0 s"),
+        (down_in_eu(2), down(3), "has a total outage of 3 s in us, not 0 s"),
+        (measured(eu_s=8, us_s=1), measured(eu_s=9, us_s=4), "has a total outage of 4 s in us, not 1 s"),
+        (measured(failed=50), down(3), "has a total outage of 3 s, not 0 s"),
         pytest.param(measured(failed=200), down(3), None, id="the baseline fails more at random"),
         pytest.param(down(3), down(3), None, id="as long"),
         pytest.param(down(3), down(2), None, id="against the finding"),
@@ -85,30 +85,30 @@ def test_the_time_without_answers_is_quoted_for_the_users_for_whom_it_changed_mo
 
 
 def test_a_side_without_an_outage_has_a_number_too():
-    assert clause(SERVED, down_in_eu(3), measured(), word="better") == "has 0 s without answers in eu, not 3 s"
+    assert clause(SERVED, down_in_eu(3), measured(), word="better") == "has a total outage of 0 s in eu, not 3 s"
 
 
 def test_each_direction_has_its_own_users():
     baseline, side = measured(eu_s=6, us_s=1), measured(eu_s=2, us_s=3)
-    assert clause(DOWNTIME, baseline, side) == "gives no answers in us for 3 s, not 1 s"
-    assert clause(DOWNTIME, baseline, side, word="better") == "gives no answers in eu for 2 s, not 6 s"
+    assert clause(DOWNTIME, baseline, side) == "has a total outage of 3 s in us, not 1 s"
+    assert clause(DOWNTIME, baseline, side, word="better") == "has a total outage of 2 s in eu, not 6 s"
 
 
 def test_the_time_without_answers_needs_a_row_of_its_own():
     found = quote(DOWNTIME, [measured()], [down(2.9)])
-    assert (found.title, found.baseline_text, found.side_text) == ("time without answers", "0 s", "2.9 s")
+    assert (found.title, found.baseline_text, found.side_text) == ("total outage", "0 s", "2.9 s")
     assert not found.is_in_table
 
 
 @pytest.mark.parametrize("lengths_s", [(8, 2, 3), (8, 2, 1, 4)])
 def test_outages_and_counts_are_medians_over_the_seeds(lengths_s):
     side = list(map(down, lengths_s))
-    assert quote(DOWNTIME, [measured()], side).clause == "gives no answers for 3 s, not 0 s"
+    assert quote(DOWNTIME, [measured()], side).clause == "has a total outage of 3 s, not 0 s"
     assert quote(FAILED, [measured()], side).clause == "fails 150 requests, not 0"
 
 
 def test_a_run_without_an_outage_counts_as_0():
-    assert quote(DOWNTIME, [measured()], [down(3), down(4), measured()]).clause == "gives no answers for 3 s, not 0 s"
+    assert quote(DOWNTIME, [measured()], [down(3), down(4), measured()]).clause == "has a total outage of 3 s, not 0 s"
 
 
 def test_an_outage_of_other_users_in_each_run_is_quoted_by_its_requests():

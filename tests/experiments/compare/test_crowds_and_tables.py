@@ -176,4 +176,4 @@ def test_unreadable_runs_are_counted_and_those_without_a_result_or_a_folder_are_
         return "table"
 
     runs = [run("cut off", has_result=False), run("gone", path=tmp_path / "gone"), run("x"), run("good"), run("y")]
-    assert tables_of(runs, read) == ({"good": "table"}, ["the users of 2 runs are not judged: x is broken"])
+    assert tables_of(runs, read) == ({"good": "table"}, ["the users of 2 runs are not compared: x is broken"])

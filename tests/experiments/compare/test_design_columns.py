@@ -264,7 +264,7 @@ def test_under_scenarios_it_has_the_p50_of_the_calm_run_and_the_worst_of_each_ha
     assert whole_table(design) == {
         "writes lost": ["7"],
         "lowest availability": ["50.0%"],
-        "no answers": ["4 s"],
+        "total outage": ["4 s"],
         "stale reads": ["10%"],
         "p99": ["900 ms"],
         "without a fault p50": ["2 ms"],
@@ -273,7 +273,7 @@ def test_under_scenarios_it_has_the_p50_of_the_calm_run_and_the_worst_of_each_ha
 
 def test_the_availability_of_a_closed_loop_is_titled_time_served_unless_another_loop_is_open():
     closed = measured("availability", [0.5])
-    assert whole_table(closed) == {"time served": ["50.0%"]}
+    assert whole_table(closed) == {"availability": ["50.0%"]}
     assert whole_table(closed, [open_loop(availability=0.9)]) == {"available": ["50.0%", "90.0%"]}
 
 
@@ -350,7 +350,7 @@ USERS = list(product(("eu-west-1", "us-east-1"), ("read", "write")))
 )
 def test_without_faults_the_p50_has_the_fewest_labels_that_tell_users_apart_in_any_design(p50s_ms, heads):
     table = whole_table(with_p50s(dict.fromkeys(USERS, 5)), with_p50s(dict(zip(USERS, p50s_ms, strict=True))))
-    assert list(table) == ["p50", *(f"usual latency {head}" for head in heads)]
+    assert list(table) == ["p50", *(f"latency without faults {head}" for head in heads)]
 
 
 def test_too_many_groups_of_users_get_fewer_labels_and_with_faults_none():

@@ -94,9 +94,9 @@ def test_only_the_block_without_a_fault_names_the_first_leader():
 
 
 def test_markdown_has_the_blocks_in_order():
-    harmless = Blocks(("kill", "pause"), Block("", ("a", "b") * 2, (), ("no harm",) * 4))
+    harmless = Blocks(("kill", "pause"), Block("", ("a", "b") * 2, (), ("no impact",) * 4))
     screen = DesignScreen([harmless], COUNTS, ())
-    assert list(screen.block_markdown()) == ["", "**kill**: no harm", "", "**pause**: no harm"]
+    assert list(screen.block_markdown()) == ["", "**kill**: no impact", "", "**pause**: no impact"]
 
 
 @pytest.mark.parametrize(("groups", "rows"), [(COUNTS.groups, ["| a | 1 |", "| b | 2 |"]), ((), [])])

@@ -151,12 +151,12 @@ UNHARMED = {"availability": 1, "failed": 0, "no_answers_ms": 0, "downtime_ms": 0
 @pytest.mark.parametrize(
     ("hits", "changes", "absent"),
     [
-        ((), {}, "no failed request, no time without answers, no slowdown, no stale read"),
-        ((), {"failed": 1, "downtime_ms": 20, STALE: 0.001}, "no time without answers, no slowdown"),
+        ((), {}, "no failed request, no outage, no slowdown, no stale read"),
+        ((), {"failed": 1, "downtime_ms": 20, STALE: 0.001}, "no outage, no slowdown"),
         ((failed(5, 7),), {"failed": 100, "no_answers_ms": 2_000}, "no stale read"),
-        ((taking(90, 5, 10),), {}, "no failed request, no time without answers, no stale read"),
-        ((), {"availability": 0.9, "downtime_ms": 900}, "no failed request, no time without answers, no stale read"),
-        ((), {STALE: None}, "no failed request, no time without answers, no slowdown"),
+        ((taking(90, 5, 10),), {}, "no failed request, no outage, no stale read"),
+        ((), {"availability": 0.9, "downtime_ms": 900}, "no failed request, no outage, no stale read"),
+        ((), {STALE: None}, "no failed request, no outage, no slowdown"),
         ((), {"availability": None}, ""),
     ],
 )
@@ -206,7 +206,7 @@ def test_the_throughputs_of_different_loads_get_a_column_if_they_are_a_tenth_apa
 
 
 def test_only_blocks_of_one_line_stand_together_without_an_empty_line():
-    harmless, mixed = ("no harm", "no harm"), ("no harm", "not tested")
+    harmless, mixed = ("no impact", "no impact"), ("no impact", "not tested")
     stacked = Block("", ("a", "b") * 4, (), (*harmless, *harmless, *mixed, *harmless))
     lines = DesignScreen([Blocks(("pause", "slow", "kill", "cut"), stacked)], stacked, ()).block_lines(80)
     assert [index for index, line in enumerate(lines) if not line.plain] == [2, 6]

@@ -48,7 +48,7 @@ def test_one_seed_is_a_doubt_only_if_no_row_has_more():
 
 
 def test_the_legend_names_the_worst_scenario_if_any_row_has_several():
-    worst = "each value is that of the worst scenario, unless it is without a fault"
+    worst = "each value is from the worst scenario, unless its title says without a fault"
     assert notes(row("a"), row("b", case(), case())) == [f"{worst}; {MEDIANS}"]
 
 
@@ -98,7 +98,7 @@ def test_losses_are_explained_beside_chosen_metrics_only_if_they_are_among_them(
 @pytest.mark.parametrize(("titles", "listed"), [("bb", "b"), ("cbd", "c, b and d"), ("bcde", "b, c and 2 more")])
 def test_rows_that_lost_runs_to_the_filters_are_named_once_each(titles, listed):
     rows = [row("a"), *(row(title, filtered_out=1) for title in titles)]
-    line = f"the filters left out some runs of {listed}; the values of the rest may flatter a design"
+    line = f"the filters left out some runs of {listed}; the remaining runs may make a design look better"
     assert notes(*rows) == [MEDIANS, line]
     assert filtered_line(rows[:1]) == ""
 
@@ -106,7 +106,7 @@ def test_rows_that_lost_runs_to_the_filters_are_named_once_each(titles, listed):
 def test_outcomes_rest_on_shared_seeds_only_if_there_are_both():
     rows = row("a"), row("b", seeds=[2, 3])
     unpaired = tuple(replace(metric, pairs=0) for metric in COMPARISON.metrics)
-    assert notes(*rows) == [MEDIANS, f"{OTHER_SEEDS}; outcomes rest on the shared ones"]
+    assert notes(*rows) == [MEDIANS, f"{OTHER_SEEDS}; outcomes use only the shared seeds"]
     assert notes(*rows, has_outcomes=False) == [MEDIANS, OTHER_SEEDS]
     assert notes(*rows, metrics=unpaired) == [MEDIANS, OTHER_SEEDS]
     assert notes(row("a"), row("b", seeds=[2, 1])) == [MEDIANS]

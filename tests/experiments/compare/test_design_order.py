@@ -132,7 +132,7 @@ def test_the_column_that_a_table_is_sorted_by_comes_before_the_other_values():
     designs = [design(at, {"availability": 1 - at / 100, P99: 10 * at}) for at in (1, 2, 3)]
     table = table_of(*designs, metrics=["availability", P99])
     heads = next(line.plain for line in design_screen(sorted_table(table, ["p99"])).table_lines(80) if "p99" in line)
-    assert heads.index("p99") < heads.index("time served")
+    assert heads.index("p99") < heads.index("availability")
 
 
 def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_json():

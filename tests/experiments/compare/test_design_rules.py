@@ -101,7 +101,7 @@ def test_the_details_have_each_sides_users_and_the_first_differences(form, shown
     )
     text = form(replace(compared("elections", [1], [1]), users=(users,), differs=differs))
     assert "latency p50 during kill" in text
-    assert "reads 3 ms 7 ms probably worse" in text
+    assert "reads 3 ms 7 ms likely worse" in text
     assert f"key{shown - 1} old new and {23 - shown} more" in text
 
 

@@ -52,7 +52,7 @@ def test_a_failed_check_differs_and_keeps_its_outcome():
 def test_a_number_that_lag_leaves_open_neither_agrees_nor_differs():
     impact = Impact(lag_factors={"latency_p50_ms": 2}, lag_margin_ms=0)
     (text,) = verdict_sentences(compared({"latency_p50_ms": 200}, impact=impact))
-    assert text.endswith("stale reads (50%); the machine's lag leaves open latency p50.")
+    assert text.endswith("stale reads (50%); scheduling delay makes latency p50 uncertain.")
 
 
 def test_each_design_gets_a_sentence_unless_they_are_many():
@@ -61,7 +61,7 @@ def test_each_design_gets_a_sentence_unless_they_are_many():
         "In 5 of 5 cases, the simulator and Ray agree in everything."
     ]
     count, *differing, rest = verdict_sentences(compared({"latency_p50_ms": 200}, variants="uvwxyz"))
-    assert (count[:15], len(differing), rest) == ("In 0 of 6 cases", 4, "`--full` also has y and z.")
+    assert (count[:15], len(differing), rest) == ("In 0 of 6 cases", 4, "`--full` also shows y and z.")
 
 
 def test_a_difference_in_a_few_seeds_is_no_agreement():

@@ -34,8 +34,7 @@ def test_it_lasts_from_the_first_request_after_the_last_answer(table, length_ms)
 def test_two_of_the_same_seeds_fail_the_gate_and_are_quoted():
     gate = gate_of(compared([BACK] * 5, [BACK, NEVER_BACK, BACK, steady(down_s=(9, 20)), BACK]), "worse")
     assert str(gate) == (
-        "gate failed: new never recovers, with no answers in the last 15 s, "
-        "in the run that changed most (2 of 5 changed)"
+        "gate failed: new never recovers from an outage in the last 15 s, in the run that changed most (2 of 5 changed)"
     )
 
 

@@ -20,8 +20,8 @@ def verdict(old, new, **more):
 @pytest.mark.parametrize("kind", ["slow", "stale"])
 def test_the_users_who_lose_most_are_not_said_to_be_the_only_ones(kind):
     text = verdict([], [Harm(kind, 0, "read", 1), Harm(kind, 1, "read", 3)])
-    assert "others are affected too" in text
-    assert "others are affected too" not in verdict([], [Harm(kind, 0, "read", 1)])
+    assert "other users are affected too" in text
+    assert "other users are affected too" not in verdict([], [Harm(kind, 0, "read", 1)])
 
 
 @pytest.mark.parametrize("is_bound", [0, 1])
@@ -39,7 +39,10 @@ def downtime(word, certainty, shares=(1, 0.6)):
 def test_a_possible_gain_excuses_no_loss():
     findings = downtime("worse", Certainty.SURE), downtime("better", Certainty.POSSIBLE)
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
-    assert sentence(judged) == "new is worse than old: it serves 60% of requests in time, not 100%, over the whole run."
+    assert (
+        sentence(judged)
+        == "new is worse than old: it responds to 60% of requests on time, not 100%, over the whole run."
+    )
 
 
 def test_a_gain_beside_a_possible_loss_is_undecided():
@@ -47,8 +50,8 @@ def test_a_gain_beside_a_possible_loss_is_undecided():
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
     assert judged.outcome == "undecided"
     assert sentence(judged) == (
-        "new may be a trade-off against old: it serves 100% of requests in time, not 60%, over the whole run; "
-        "but it serves 80% of requests in time, not 90%, over the whole run, which may be chance."
+        "new may be a trade-off against old: it responds to 100% of requests on time, not 60%, over the whole run; "
+        "but it responds to 80% of requests on time, not 90%, over the whole run, which may be chance."
     )
 
 
@@ -65,7 +68,7 @@ def test_a_gain_beside_a_worse_median_that_no_test_confirms_is_undecided(p99s_ms
 def test_equal_figures_are_not_quoted():
     findings = (downtime("worse", Certainty.SURE, shares=(0.9, 0.9)),)
     judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
-    assert sentence(judged) == "new is worse than old: it is worse in share served, over the whole run."
+    assert sentence(judged) == "new is worse than old: it is worse in percentage on time, over the whole run."
 
 
 def test_the_json_calls_an_undecided_availability_answered_also_with_labels():

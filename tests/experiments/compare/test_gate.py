@@ -77,7 +77,7 @@ def test_a_correct_side_that_is_far_slower_is_a_trade_off(seeds: int) -> None:
     sentence, *doubts = verdict_sentences(compare_sides([Runs("dynamo", a), Runs("raft", b)]))
     assert "raft is a trade-off against dynamo: it passes check linearizable" in sentence
     assert sentence.startswith("In this run") == (seeds == 1)
-    assert doubts == ["One seed can't show the noise; run with --repeat 8."] * (seeds == 1)
+    assert doubts == ["One seed is too few to estimate the noise; run with --repeat 8."] * (seeds == 1)
     assert sentence.endswith("; but it has latency p50 of 200 ms, not 1 ms.")
 
 

@@ -37,7 +37,7 @@ def test_a_far_tail_that_leaves_the_mean_within_its_quarter_leaves_the_gate_unde
     gate = gate_of(compared([steady(faults=())] * 5, stalling(200, faults=()), metrics=tails), "worse")
     assert str(gate) == (
         "gate undecided, so it fails: new has latency p99.9 of 200 ms, not 5 ms; "
-        "`--metric latency_p99_9_ms` judges that"
+        "`--metric latency_p99_9_ms` compares that"
     )
 
 

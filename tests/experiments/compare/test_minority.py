@@ -35,7 +35,7 @@ def test_seven_seeds_that_all_lose_fail_the_gate_whatever_the_size_of_their_loss
     slow = [steady(down_s=(5, back_s), faults=()) for back_s in (7.6, 7.2, 19.5, 7.4, 7.1, 7.8, 7.3)]
     gate = gate_of(compared([usual] * 17, [usual] * 10 + slow), "worse")
     assert str(gate) == (
-        "gate failed: new serves 28% of requests in time, not 95%, in the run that changed most (7 of 17 changed)"
+        "gate failed: new responds to 28% of requests on time, not 95%, in the run that changed most (7 of 17 changed)"
     )
 
 

@@ -96,7 +96,7 @@ def test_parts_of_a_group_are_not_compared_as_the_whole_group():
 
 def test_there_is_no_command_if_the_runs_did_not_keep_what_differs():
     gate = gate_of(compared(NOISY, PLAN, group="g2"), "worse")
-    assert (gate.command, gate.reason.endswith("run each side with the same 6 seeds")) == ("", True)
+    assert (gate.command, gate.reason.endswith("run each design with the same 6 seeds")) == ("", True)
 
 
 def test_each_variant_gets_the_seeds_and_a_stored_seed_keeps_its_plan():

@@ -69,8 +69,8 @@ def test_a_note_counts_the_runs_on_too_small_a_machine():
 @pytest.mark.parametrize(
     ("too_small", "explains_change", "lines"),
     [
-        (True, True, ["the machine was late for new; repeat that on an idle one"]),
-        (True, False, ["the machine was late for new; repeat that on an idle one"]),
+        (True, True, ["the machine was overloaded for new; repeat that on an idle one"]),
+        (True, False, ["the machine was overloaded for new; repeat that on an idle one"]),
         (False, True, [DUE_TO_LAG]),
         (False, False, []),
     ],
@@ -82,7 +82,7 @@ def test_one_late_run_is_a_gap_and_so_is_a_change_that_lag_explains(too_small, e
 
 def test_one_run_that_lost_clients_is_a_gap():
     sides = sides_of([stored()], [stored(), stored(lost_clients=(LostClient(node="c1", region="eu", time_ns=0),))])
-    assert list(lost_clients(sides)) == ["new lost clients with a host; run it again"]
+    assert list(lost_clients(sides)) == ["new lost clients with a worker process; run it again"]
 
 
 @pytest.mark.parametrize(

@@ -318,7 +318,7 @@ class TestCommand:
     @pytest.mark.parametrize(
         ("args", "says"),
         [
-            (["@last"], "takes two sides"),
+            (["@last"], "needs two designs"),
             (["@last", "@last~1", "--metric", "nope"], "--metric nope"),
             (["@last", "@last~1", "--fail-on", "x"], "'x' is not one of"),
             (["@last-group", "--group-by", "nope"], "--group-by nope: no run has it"),

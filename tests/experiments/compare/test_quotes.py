@@ -43,12 +43,12 @@ chaos:
 - {at: 7s, for: 4s, crash: db1, max_affected: all}
 """)
     gains, losses = result(comparison).split("; but ")
-    assert not re.search("answers|fails|serves", gains)
-    assert "answers adds in 2.6 ms, not 1.3 ms, over the whole run" in losses
+    assert not re.search("outage|latency|responds|fails", gains)
+    assert "has a median latency of 2.6 ms for adds, not 1.3 ms, over the whole run" in losses
     by_side = zip(*(row.cells for row in table_of(comparison).rows), strict=True)
     lengths = (re.findall(r"([\d.]+ s) in all", " ".join(cell.text for cell in cells)) for cells in by_side)
     (of_async,), (of_majority,) = lengths
-    assert f"gives no answers to adds for {of_majority}, not {of_async}," in losses
+    assert f"has a total outage of {of_majority} for adds, not {of_async}," in losses
 
 
 def test_lengths_are_those_of_the_cells_and_slow_is_not_down(compared):
@@ -63,13 +63,15 @@ scenarios:
 """)
     table = table_of(comparison)
     leader, _ = table.rows
-    paper, etcd = in_cells(r"no answers for (\S+ s)", leader)
-    served = next(row for row in table.more if row.title == "share served, follower-disk")
+    paper, etcd = in_cells(r"outage for (\S+ s)", leader)
+    served = next(row for row in table.more if row.title == "percentage on time, follower-disk")
     all_served, most_served = (cell.text for cell in served.cells)
     gain, losses = result(comparison).split("; but ")
-    assert gain.endswith(f"no answers for {etcd}, not {paper} (leader-disk)")
-    assert f"serves {most_served} of requests in time, not {all_served}, over the whole run (follower-disk)" in losses
-    assert result(comparison).endswith("One seed can't show the noise; run with --repeat 8.")
+    assert gain.endswith(f"outage for {etcd}, not {paper} (leader-disk)")
+    assert (
+        f"responds to {most_served} of requests on time, not {all_served}, over the whole run (follower-disk)" in losses
+    )
+    assert result(comparison).endswith("One seed is too few to estimate the noise; run with --repeat 8.")
 
 
 def test_lost_writes_are_those_of_the_cell_and_a_later_latency_has_its_period(compared):
@@ -99,7 +101,7 @@ chaos:
 - {at: 11s, until: 14s, kill: n2, max_affected: all}
 """)
     assert not comparison.gaps
-    assert "gives no answers for 3 s, not 6 s." in result(comparison)
+    assert "has a total outage of 3 s, not 6 s." in result(comparison)
     assert " ms" not in result(comparison)
 
 
@@ -134,11 +136,11 @@ variants:
 
 def test_a_fix_may_be_another_schedule(compared):
     comparison = compared(ANOTHER_SCHEDULE)
-    assert "it has 0 s without answers, not 2 s." in result(comparison)
-    assert comparison.gaps == {"b": ("the faults differ, so each side is judged under its own steps",)}
+    assert "it has a total outage of 0 s, not 2 s." in result(comparison)
+    assert comparison.gaps == {"b": ("the faults differ, so each design is evaluated under its own steps",)}
 
 
 def test_of_three_designs_the_sentence_quotes_whole_runs_too(compared):
     comparison = compared(ANOTHER_SCHEDULE + "  late: {chaos: [{at: 5s, for: 1s, crash: n2}]}\n")
     quotes = [gain.quote.clause for gain in verdicts_of(comparison)[0].gains if gain.quote]
-    assert "has 0 s without answers, not 2 s" in quotes
+    assert "has a total outage of 0 s, not 2 s" in quotes

@@ -55,7 +55,7 @@ def test_a_change_is_a_ratio_or_a_difference_and_never_contradicts_the_medians(f
         ({"votes": False}, "not part of the verdict"),
         ({"votes": False, "shown": False}, ""),
         ({"votes": False, "word": OPEN}, ""),
-        ({"votes": False, "word": OPEN, "looks": "worse", "note": "x"}, "probably worse; not part of the verdict; x"),
+        ({"votes": False, "word": OPEN, "looks": "worse", "note": "x"}, "likely worse; not part of the verdict; x"),
         ({"medians_disagree": True, "word": OPEN}, "some seeds changed in a way that the medians don't show"),
         ({"medians_disagree": True, "word": OPEN, "p": 0.06}, ""),
     ],
@@ -93,9 +93,9 @@ def test_a_figure_is_shown_if_each_of_its_numbers_is(figure, is_shown):
 @pytest.mark.parametrize(
     ("fields", "basis"),
     [
-        ({}, "the 5 seeds of both sides."),
+        ({}, "the 5 seeds of both designs."),
         ({"pairs": 0, "seeds_b": 7, "runs_b": 7}, "5 seeds against 7."),
-        ({"runs_b": 6}, "the 5 seeds of both sides; the runs of one seed count once."),
+        ({"runs_b": 6}, "the 5 seeds of both designs; the runs of one seed count once."),
     ],
 )
 def test_the_footnote_is_of_the_tested_metric_with_the_most_seeds(fields, basis):

@@ -50,7 +50,7 @@ class TestWords:
         found = row(compared("latency_p99_ms", BASE, times(1.05)))
         assert found.p is not None
         assert found.p < 0.001
-        assert "less than the 10% that matters" in found.note
+        assert "it differs by less than the threshold of 10%" in found.note
 
     @pytest.mark.parametrize(
         ("metric", "before", "after"),
@@ -63,13 +63,15 @@ class TestWords:
         self, metric: str, before: list[float], after: list[float]
     ) -> None:
         found = compared(metric, before, after)
-        assert result(found) == "No difference that matters was found between a and b."
+        assert result(found) == "No difference above the threshold was found between a and b."
         assert [word for word, _ in words.by_word(found.shown)] == ["small change"]
         assert "no detectable" not in markdown(found, full=True) + junit(found).decode()
         assert (found.to_json()["metrics"][0]["word"], found.changed) == ("no detectable change", False)
 
     def test_an_interval_around_zero_is_no_small_change(self) -> None:
-        assert result(compared("latency_p99_ms", BASE, times(1.0))).endswith("that matters was found between a and b.")
+        assert result(compared("latency_p99_ms", BASE, times(1.0))).endswith(
+            "above the threshold was found between a and b."
+        )
 
     def test_nor_is_one_that_may_be_chance_among_so_many_metrics(self) -> None:
         a, b = (
@@ -87,7 +89,7 @@ class TestWords:
         assert found.high is not None
         assert found.p_holm < 0.05 < 0.1 < found.high - 1
         assert found.word == "too few runs to say"
-        assert "whether by the 10% that matters is open" in found.note
+        assert "perhaps by less than the threshold of 10%" in found.note
 
     @given(st.lists(st.floats(0.8, 1.3), min_size=3, max_size=9))
     def test_no_detectable_change_means_that_the_interval_leaves_no_room_for_one_that_matters(
@@ -196,8 +198,8 @@ class TestHonesty:
         a, b = side("a", "latency_p99_ms", BASE), side("b", "recovery_max_ms", BASE)
         comparison = compare_sides([a, b], every=True)
         assert {one.name: (one.word, one.note) for one in comparison.metrics} == {
-            "latency_p99_ms": ("not comparable", "only one side has a value"),
-            "recovery_max_ms": ("not comparable", "only one side has a value"),
+            "latency_p99_ms": ("not comparable", "only one design has a value"),
+            "recovery_max_ms": ("not comparable", "only one design has a value"),
         }
 
     def test_zeros_are_compared_by_differences(self) -> None:
@@ -299,7 +301,7 @@ class TestPairing:
         assert [one.letter for one in comparison.sides] == ["a", "b", "c"]
 
     def test_one_side_is_no_comparison(self) -> None:
-        with pytest.raises(BadRequest, match="two sides"):
+        with pytest.raises(BadRequest, match="two designs"):
             compare_sides([side("a", "latency_p99_ms", BASE)])
 
 

@@ -89,7 +89,7 @@ def test_the_worst_places_are_a_point_if_either_has_no_partner(old_worst, new_wo
         return [under("kill", place, harm(seconds=9 if place == worst else 1)) for place in places]
 
     points = worst_places(*prepared(killed(("eu", "ap", "us"), old_worst), killed(("eu", "sa", "us"), new_worst)))
-    assert list(points) == ["kill at the worst place"] * is_a_point
+    assert list(points) == ["kill at the worst target"] * is_a_point
     for pairs in points.values():
         assert [run.plan.scenario.place for run in (*pairs["b"].a, *pairs["b"].b)] == [old_worst, new_worst]
 
@@ -165,4 +165,4 @@ def test_single_designs_keep_their_table_of_harms_if_all_points_are_skipped():
 
 def test_a_mean_over_scenarios_that_the_other_side_lacks_has_a_note():
     comparison = compare_sides(sides_of(design(), [stored()]), with_shift=False)
-    assert "a seed's values are means over 2 scenarios or places; each may change differently" in comparison.notes
+    assert "a seed's values are means over 2 scenarios or targets; each may change differently" in comparison.notes

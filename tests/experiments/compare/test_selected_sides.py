@@ -108,9 +108,9 @@ def test_a_baseline_outside_the_selection_is_added_if_it_is_of_the_same_experime
     sides = sides_of_runs(tmp_path, designs[:2], baseline="00000003")
     assert numbers(side.runs[0] for side in sides) == [3, 1, 2]
     make_run(tmp_path, 4, experiment="other")
-    with pytest.raises(BadRequest, match="it holds other, and no run to hold these against"):
+    with pytest.raises(BadRequest, match="it holds other, and no run to compare these with"):
         sides_of_runs(tmp_path, designs, baseline="00000004")
-    with pytest.raises(BadRequest, match="--baseline reads=lease: no side is called so"):
+    with pytest.raises(BadRequest, match="--baseline reads=lease: no design has this name"):
         sides_of_runs(tmp_path, designs, baseline="reads=lease")
 
 

@@ -27,7 +27,7 @@ SLOWER = Finding("worse", Certainty.SURE, "users", "wait_p50_ms", "p50", FIGURES
     ("finding", "shown", "rows"),
     [
         (SLOWER, {"a": "5 ms", "b": "9 ms (+80%)"}, []),
-        (SLOWER, {"a": "5 ms", "b": "7 ms"}, ["p50, as judged"]),
+        (SLOWER, {"a": "5 ms", "b": "7 ms"}, ["p50, as compared"]),
         (SLOWER._replace(users="reads"), FIGURES, ["p50, reads"]),
         (SLOWER._replace(certainty=Certainty.POSSIBLE), {}, ["p50, may be chance"]),
         (SLOWER._replace(quote=Quote("", "slow (kill)", "5 ms", "9 ms", 5, 9)), {}, ["slow (kill)"]),

@@ -22,7 +22,7 @@ def rows(baseline, side):
 
 @pytest.mark.parametrize(("shares", "text"), [([0.9, 0.38, 0.6], "60% (worst seed 38%)"), ([0.9, 0.42, 0.6], "60%")])
 def test_the_time_served_is_the_median_of_the_availability_with_a_far_worse_seed(shares, text):
-    assert rows(runs(shares), runs(shares)) == {"time served": {"a": text, "b": text}}
+    assert rows(runs(shares), runs(shares)) == {"availability": {"a": text, "b": text}}
 
 
 @pytest.mark.parametrize(("baseline", "side"), [((OPEN,), (OPEN,)), ((OPEN,), (CLOSED,)), ((CLOSED, OPEN), (CLOSED,))])

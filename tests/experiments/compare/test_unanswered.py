@@ -52,7 +52,7 @@ def test_a_difference_in_the_shares_is_put_down_to_noise_only_if_it_is_small(sha
 def test_a_probable_change_is_corrected_too_and_the_note_has_both_shares():
     row = corrected(P99, 50, [0.99] * 3, [0.75] * 3, word="too few runs to say", looks="better")
     assert (row.word, row.looks) == ("too few runs to say", "changed")
-    assert row.note == "only answered operations count: 1% got no answer on old, 25% on new"
+    assert row.note == "only answered operations count: 1% got no response on old, 25% on new"
 
 
 @pytest.mark.parametrize(

@@ -69,14 +69,14 @@ def test_an_answer_after_the_earlier_heal_does_not_count():
 def test_steps_may_differ_only_in_their_names(step, is_equal):
     matched = pair(stored(chaos=(KILL,)), stored(chaos=(step,)))
     assert has_equal_faults(matched) is is_equal
-    lines = [] if is_equal else ["the faults differ in p; give both sides the same steps"]
+    lines = [] if is_equal else ["the faults differ in p; give both designs the same steps"]
     assert list(unequal_faults({"p": {"b": matched}})) == lines
 
 
 def test_other_designs_are_judged_under_their_own_steps():
     matched = pair(stored(variant="calm"), stored(variant="killed", chaos=(KILL,)))
     assert list(unequal_faults({"": {"b": matched}})) == [
-        "the faults differ, so each side is judged under its own steps"
+        "the faults differ, so each design is evaluated under its own steps"
     ]
 
 

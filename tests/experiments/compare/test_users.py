@@ -60,7 +60,7 @@ def test_a_late_answer_is_better_than_none():
         replace(one, requests={group: own._replace(answered=own.sizes > 0) for group, own in one.requests.items()})
         for one in failing
     ]
-    assert "it answers 100% of requests" in result(compared(failing, late))
+    assert "it responds to 100% of requests" in result(compared(failing, late))
     assert fails(compared(late, failing))
 
 
@@ -92,7 +92,7 @@ def test_eight_seeds_find_waits_that_are_three_tenths_longer():
         return own._replace(ended_ns=own.due_ns + (own.ended_ns - own.due_ns) * 13 // 10)
 
     others = [replace(one, requests={group: slower(own) for group, own in one.requests.items()}) for one in tables(50)]
-    assert gate_of(compared(tables(0), others, first=50), "worse").reason.startswith("new answers ")
+    assert gate_of(compared(tables(0), others, first=50), "worse").reason.startswith("new has a median latency of ")
 
 
 def test_every_view_says_who_lost_when_and_how_much():

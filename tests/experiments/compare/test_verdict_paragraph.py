@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.users.user_changes import Certainty
 P50 = "latency_p50_ms"
 LOSS = Finding("worse", Certainty.SURE, "check", "set", "check set", {}, (0, 3))
 GAIN = Finding("better", Certainty.SURE, "check", "bank", "check bank", {}, (3, 0))
-ONE_SEED_SENTENCE = "One seed can't show the noise; run with --repeat 8."
+ONE_SEED_SENTENCE = "One seed is too few to estimate the noise; run with --repeat 8."
 LAG = (UnknownChange("b", "worse", "p99"),)
 
 

@@ -84,7 +84,7 @@ def test_the_clause_on_a_check(failures, text):
 @pytest.mark.parametrize(("word", "is_remarked"), [("worse", True), ("better", False)])
 def test_only_a_loss_says_that_other_users_have_it_too(word, is_remarked):
     text = clause(finding(word, users="reads from eu", has_others=True), "b")
-    assert ("others are affected too" in text) is is_remarked
+    assert ("other users are affected too" in text) is is_remarked
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_only_a_loss_says_that_other_users_have_it_too(word, is_remarked):
     [
         ({}, "not 1, over the whole run"),
         ({"is_calm": True}, "not 1"),
-        ({"is_cut": True}, "not 1, in the time that both sides measured"),
+        ({"is_cut": True}, "not 1, in the time that both designs measured"),
     ],
 )
 def test_a_clause_says_of_which_time_its_numbers_are(fields, ending):
@@ -181,8 +181,8 @@ def test_a_sentence_quotes_the_users_with_the_largest_change_in_each_direction()
     part = with_users(section(MEDIAN, 1, 1)._replace(rows=tuple(rows)))
     text, *_ = sentences([verdict(*findings_on_users(part, "b"))])
     assert text == (
-        "new is a trade-off against old: it answers reads from sa in 90 ms, not 200 ms, over the whole run; "
-        "but it answers reads from eu in 80 ms, not 1 ms, over the whole run (others are affected too)."
+        "new is a trade-off against old: it has a median latency of 90 ms for reads from sa, not 200 ms, over the whole run; "
+        "but it has a median latency of 80 ms for reads from eu, not 1 ms, over the whole run (other users are affected too)."
     )
 
 
@@ -198,7 +198,7 @@ def test_of_several_parts_the_largest_change_is_stated(amounts, users):
 @pytest.mark.parametrize(("regions", "has_doubt"), [(("us",), True), (("eu", "us"), False), ((), False)])
 def test_a_first_leader_in_other_regions_casts_doubt_on_a_latency(regions, has_doubt):
     part = with_users(section(MEDIAN, 1, 9), first_leaders={"a": ("eu",), "b": regions})
-    assert doubt_of(part, with_seeds=False).startswith("the first leader fell in us (a: eu)") is has_doubt
+    assert doubt_of(part, with_seeds=False).startswith("the first leader was elected in us (a: eu)") is has_doubt
 
 
 def test_a_gate_names_the_first_side_that_got_worse_and_then_the_others():

@@ -124,7 +124,7 @@ def test_an_expected_failure_that_does_not_come_rejects_its_design(run):
 def test_a_design_without_the_others_faults_is_remarked_on(run):
     said = run(variants={"hit": {"chaos": OUTAGE}, "spared": {}}, expect=["2 * latency_p99_ms <= 2s"])
     assert "The designs did not all run under the same faults." in said.out
-    assert "requests got no answer, which counts as too slow" in said.out
+    assert "requests got no response, which counts as too slow" in said.out
 
 
 def test_the_budget_of_a_latency_is_that_of_the_run_with_most_slow_requests(run):

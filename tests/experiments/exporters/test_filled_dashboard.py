@@ -143,7 +143,7 @@ def assert_agrees(view, runs, empty=()):
 
 
 def assert_faults_lie_on_their_curves(view, annotations):
-    active = view.panels()["Faults at work"]
+    active = view.panels()["Active faults"]
     shown = view.faults(annotations)
     assert len(shown) == len(active) == len(view.values["run"])
     for curve in active:

@@ -289,7 +289,7 @@ def test_a_server_that_is_not_there_is_named(store: Path) -> None:
     with serving(FakeGrafana()) as url:
         pass
     told = splitbrain("grafana", "push", "@last", "--url", url, "--token", TOKEN, store=store)
-    assert (told.code, f"no server answers at {url}" in told.err) == (2, True), told.err
+    assert (told.code, f"no server responds at {url}" in told.err) == (2, True), told.err
 
 
 @pytest.mark.parametrize("url", ["localhost:3000", "ftp://host", "http://", "http://host:port", "http://me@host"])
@@ -303,7 +303,9 @@ def test_a_token_is_asked_for(store: Path, monkeypatch: pytest.MonkeyPatch) -> N
     told = splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store)
     assert (told.code, "set GRAFANA_TOKEN" in told.err) == (2, True)
     monkeypatch.setenv("GRAFANA_TOKEN", TOKEN)
-    assert "no server answers" in splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store).err
+    assert (
+        "no server responds" in splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store).err
+    )
 
 
 @pytest.mark.parametrize("name", ["raft", "A name: with signs / and Capitals", "x" * 200, "é"])
@@ -496,7 +498,7 @@ def test_a_store_without_leaders_has_no_panel_of_leaders(group: list[StoredRun])
     dynamo = msgspec.structs.replace(plan, system=system, services=(), chaos=())
     titles = {panel.title for panel in panels_of([dynamo])}
     assert "Latency" in titles
-    assert not titles & {"Leaders", "Commit index", "Terms", "Faults at work"}
+    assert not titles & {"Leaders", "Commit index", "Terms", "Active faults"}
 
 
 def test_the_fake_server_refuses_what_the_library_sends_without_ids() -> None:

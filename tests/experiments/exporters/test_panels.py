@@ -71,7 +71,7 @@ def test_each_panel_has_data_for_each_step(backfilled: Backfilled, panel: Panel)
     for query in panel.queries:
         points = drawn(backfilled, query.expression, interval_s=3)
         assert {run for run, _, _ in points} == set(map(str, STEPS_S))
-        only_zero = {"7200"} if panel.title == "Faults at work" else set()  # the crash lies between its two samples
+        only_zero = {"7200"} if panel.title == "Active faults" else set()  # the crash lies between its two samples
         assert {run for run, _, value in points if value > 0} == set(map(str, STEPS_S)) - only_zero
 
 

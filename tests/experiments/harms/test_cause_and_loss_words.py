@@ -58,7 +58,7 @@ def test_a_retry_has_its_time_if_all_callers_with_that_timeout_agree(of_workload
         ("check", {"is_unknown": True}, "check order is unknown"),
         ("check", {"is_expected": True}, "check order fails, as expected"),
         ("check", {}, "check order fails"),
-        ("doubled", {}, "2 writes doubled"),
+        ("doubled", {}, "2 writes duplicated"),
         ("lost", {"is_unknown": True}, "2 writes may be lost"),
         ("lost", {"is_unknown": True, "count": 0}, "unknown if writes are lost"),
         ("lost", {"lacking": ("n1", "n2")}, "2 writes missing on n1 and n2"),

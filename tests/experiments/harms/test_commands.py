@@ -128,7 +128,7 @@ def test_a_cell_that_covers_other_steps_too_names_the_command():
     effects = Effects(commands=(replace(REFUSED, given_ns=5 * 10**9),))
     run = made([Fault("repair", 5, 5, is_command=True), Fault("kill", 5)]).with_summary(effects=effects)
     _, under_both = cells_of(run).values()
-    assert under_both == "refused: no (repair at n1); no harm"
+    assert under_both == "refused: no (repair at n1); no impact"
 
 
 @pytest.mark.parametrize(("written", "is_called_untested"), [(1, False), (2, True)])
@@ -147,7 +147,7 @@ def test_a_block_has_the_outcome_in_its_words_or_in_its_first_column():
         table = shown_of(*designs, with_measures=True)
         return blocks_of_rows(table.rows[-1:], table).block(0)
 
-    assert block(given("done"), given("not finished")).words == ("done after 1 s; no harm", "not finished; no harm")
+    assert block(given("done"), given("not finished")).words == ("done after 1 s; no impact", "not finished; no impact")
     harmed = block(given("done"), given("not finished", failed(6, 8)))
     assert [harmed.entries(design)[0].text for design in (0, 1)] == ["done after 1 s", "not finished"]
     assert not harmed.all_remarks

@@ -47,7 +47,7 @@ variants: {%s}
 def test_rare_reads_that_fail_as_often_as_writes_have_no_outage_of_their_own(seed, tmp_path):
     screen = " ".join(splitbrain("run", write(tmp_path, RARE_READS % seed), store=tmp_path / "runs").out.split())
     assert " fail " in screen
-    assert "no answers to reads" not in screen
+    assert "outage of reads" not in screen
 
 
 @pytest.mark.parametrize("designs", [2, 3])

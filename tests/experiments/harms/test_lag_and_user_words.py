@@ -21,8 +21,8 @@ def lagging(factor):
 
 def test_lateness_reaches_from_the_earliest_begin_to_the_latest_end():
     summaries = [late((5_000, 6_000), (4_100, 4_500)), run().summary, late((7_000, 8_000), (6_000, 7_000))]
-    assert lag_line(summaries, {}) == "The machine was late between 4.1 and 8 s in 2 of 3 runs."
-    assert lag_line([late((5_000, 5_020))], {}) == "The machine was late at 5 s."
+    assert lag_line(summaries, {}) == "The machine was overloaded between 4.1 and 8 s in 2 of 3 runs."
+    assert lag_line([late((5_000, 5_020))], {}) == "The machine was overloaded at 5 s."
 
 
 @pytest.mark.parametrize(
@@ -31,7 +31,7 @@ def test_lateness_reaches_from_the_earliest_begin_to_the_latest_end():
 )
 def test_the_ranges_of_up_to_two_designs_are_stated(factors, left_open):
     by_design = {name: [lagging(factor)] for name, factor in zip("abcd", factors, strict=False)}
-    assert lag_line(by_design["a"], by_design) == f"The machine's lag leaves open latency p50 ({left_open})."
+    assert lag_line(by_design["a"], by_design) == f"Scheduling delay makes latency p50 ({left_open}) uncertain."
 
 
 def test_lag_that_changes_no_number_is_not_mentioned():

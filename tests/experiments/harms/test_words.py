@@ -16,9 +16,9 @@ CLOSED = {"is_of_closed_loop": True}
     [
         (
             harm(seconds=10, who=users("eu"), is_total=True),
-            "no answers in eu for 10 s (200 failed)",
+            "outage in eu for 10 s (200 failed)",
         ),
-        (harm(who=users("", "write"), is_total=True, count=2), "no answers to writes for 2 s (2 failed)"),
+        (harm(who=users("", "write"), is_total=True, count=2), "outage of writes for 2 s (2 failed)"),
         (harm(seconds=30, share=0.05), "5% fail for 30 s (90)"),
         (harm(share=0.98), "98% fail for 2 s (118)"),
         (harm(who=users("eu", "write"), share=0.4, seconds=9), "40% of writes in eu fail for 9 s (36)"),

@@ -220,7 +220,7 @@ def texts_by_step(waits_s, errors, *faults):
 
 def test_an_outage_stands_whole_in_the_row_in_which_it_began():
     assert texts_by_step(0.01, TIMEOUT * during(8, 12), (5, 8), (11, 11)) == [
-        "no answers for 4 s (240 failed)",
+        "outage for 4 s (240 failed)",
         "",
     ]
 
@@ -237,12 +237,12 @@ def test_a_short_outage_amid_lasting_failures_belongs_to_its_step():
     has_failed = during(3, 20) & every(7) | during(10, 10.6)
     first, later = texts_by_step(0.01, TIMEOUT * has_failed, (3, 20), (10, 20))
     assert first.startswith("14% fail")
-    assert "no answers for 0.6 s (36 failed" in later
+    assert "outage for 0.6 s (36 failed" in later
 
 
 def test_a_second_failover_is_no_part_of_the_first():
     _, later = texts_by_step(0.01 + 0.1 * during(4, 20), TIMEOUT * (during(4, 8) | during(11, 13)), (4, 20), (10, 20))
-    assert later.startswith("no answers for 2 s (120 failed")
+    assert later.startswith("outage for 2 s (120 failed")
 
 
 def test_a_fault_that_replaces_another_has_its_own_harm():
@@ -341,16 +341,16 @@ def test_an_outage_counts_those_who_waited_and_has_the_cause_of_its_failures():
     run = evidence(DUE_S, np.where(during(5, 11), 11.01 - DUE_S, 0.01), fails * TIMEOUT, faults=[(5, 11)])
     run = with_facts(run._replace(requests=run.requests._replace(causes=2 * during(5, 11) - fails)), causes=causes)
     (harm,) = impact_of(run).harms
-    assert (harm_text(harm, USERS), harm.cause) == ("no answers for 6 s (2 failed; 358 slow)", causes[1])
+    assert (harm_text(harm, USERS), harm.cause) == ("outage for 6 s (2 failed; 358 slow)", causes[1])
 
 
 def test_a_short_harm_of_all_does_not_shorten_the_outage_of_some():
     fails = during(4, 5.5) | (during(4, 10) & every(len(USERS)))
     harms = impact_of(evidence(DUE_S, 0.01, fails * TIMEOUT, faults=[(4, 10)])).harms
-    assert "no answers to reads in ap for 6 s (60 failed)" in [harm_text(harm, USERS) for harm in harms]
+    assert "outage of reads in ap for 6 s (60 failed)" in [harm_text(harm, USERS) for harm in harms]
 
 
 def test_an_outage_stays_one_harm_if_its_last_reads_are_answered_and_its_last_writes_fail():
     fails = during(4, 9) | (during(9, 10) & ~every(2))
     run = evidence(DUE_S, np.where(during(4, 10), 10.01 - DUE_S, 0.01), fails * TIMEOUT, faults=[(4, 10)])
-    assert [harm_text(harm, USERS) for harm in impact_of(run).harms] == ["no answers for 6 s (330 failed; 30 slow)"]
+    assert [harm_text(harm, USERS) for harm in impact_of(run).harms] == ["outage for 6 s (330 failed; 30 slow)"]

@@ -55,27 +55,27 @@ def test_the_same_stalls_are_a_harm_only_if_no_host_reports_them(stalled, seed, 
     assert harms(own)
     assert not own.summary.impact.machine_late
     assert (harms(late), late.summary.impact.outages) == (set(), ())
-    assert lag_line(late).startswith("The machine was late")
+    assert lag_line(late).startswith("The machine was overloaded")
     unanswered = late.summary.metrics["unanswered"]
     assert sum(time.failed for time in late.summary.impact.machine_late) == unanswered
     with_failures = [cell for row in table(late).rows for cell in row.cells if unserved(cell)]
     assert sum(map(unserved, with_failures)) == unanswered
-    assert all("the machine was late" in cell.text for cell in with_failures)
+    assert all("the machine was overloaded" in cell.text for cell in with_failures)
 
 
 def test_one_line_says_when_the_machine_was_late_and_the_step_is_not_cleared(tmp_path):
     run = stalled_run(tmp_path, BUSY, chaos=[HARMLESS])
-    assert cells(run)["clock jump at n2"] == "for 1.7 s, 44% of answers take 18 ms; the machine was late"
-    assert lag_line(run).startswith("The machine was late between 3 and 4.8 s.")
+    assert cells(run)["clock jump at n2"] == "for 1.7 s, 44% of requests take 18 ms; the machine was overloaded"
+    assert lag_line(run).startswith("The machine was overloaded between 3 and 4.8 s.")
     assert "machine" not in cells(run)["without a fault"]
     assert run.summary.contract()["machine_late"][0]["row"] == 1
 
 
 def test_a_machine_that_is_always_busy_is_named_without_any_fault(tmp_path):
     run = stalled_run(tmp_path, stalls(500, 16, count=250, every_ms=22))
-    assert cells(run)["without a fault"].startswith("answers take under ")
+    assert cells(run)["without a fault"].startswith("latency under ")
     assert lag_line(run).startswith(
-        "The machine was late between 1 and 6 s. Its lag leaves open latency p50 (3.4 to 11"
+        "The machine was overloaded between 1 and 6 s. Scheduling delay makes latency p50 (3.4 to 11"
     )
 
 
@@ -115,7 +115,7 @@ def test_each_step_keeps_the_count_of_its_own_failures_by_lag(tmp_path):
     steps = [HARMLESS | {"at": "2s", "for": "500ms", "name": "first"}, HARMLESS | {"name": "second"}]
     run = stalled_run(tmp_path, stalls(2_200, 2_000), chaos=steps)
     rows = shown_periods({"": [Run(run.plan, run.summary)]}, with_measures=True).rows
-    of_steps = [row.cells[0] for row in rows if "the machine was late" in row.cells[0].text]
+    of_steps = [row.cells[0] for row in rows if "the machine was overloaded" in row.cells[0].text]
     counts = list(map(unserved, of_steps))
     during_first, after_first, during_second = counts
     assert min(during_first + after_first, during_second) > 50
@@ -207,10 +207,10 @@ def test_a_busy_machine_hides_no_detour(tmp_path):
     }
     run = stalled_run(tmp_path, stalls(500, 12, count=183, every_ms=30), chaos=[detour], **keys)
     assert harms(run) == {"slow"}
-    assert cells(run)["detour: delay at n2..n3"] == "answers take under 219 ms"
+    assert cells(run)["detour: delay at n2..n3"] == "latency under 219 ms"
 
 
 def test_a_latency_that_lag_has_raised_is_stated_and_is_no_harm(tmp_path):
     run = stalled_run(tmp_path, stalls(3_000, 20, count=90, every_ms=22), chaos=[HARMLESS])
     assert not harms(run)
-    assert cells(run)["clock jump at n2"].endswith(" ms; the machine was late")
+    assert cells(run)["clock jump at n2"].endswith(" ms; the machine was overloaded")

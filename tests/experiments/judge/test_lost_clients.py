@@ -82,7 +82,7 @@ def test_a_run_without_expectations_is_not_ok_either(tmp_path):
     judged = judge_run(plan, recording((200, C1, KILLED)))
     assert judge_run(plan, recording()).ok
     assert not judged.ok
-    assert judged.verdicts["clients"].reason == "a lost host took 1 of 2 client nodes with it at 0.2 s"
+    assert judged.verdicts["clients"].reason == "a lost worker process took 1 of 2 client nodes with it at 0.2 s"
 
 
 @pytest.mark.parametrize(
@@ -109,7 +109,7 @@ def test_a_line_about_several_runs_gets_no_pass_from_one_that_lost_clients(tmp_p
     runs = [(plan, summary(metrics={"ok": 5}, lost_clients=LOST if plan.variant == "a" else ())) for plan in plans]
     (result,) = judge_group(runs)
     assert result.holds == holds
-    assert result.reason == ("it rests on a run with clients lost at 0.2 s" if holds == "unknown" else msgspec.UNSET)
+    assert result.reason == ("it depends on a run with clients lost at 0.2 s" if holds == "unknown" else msgspec.UNSET)
 
 
 @pytest.mark.parametrize(("figure", "verdict"), [(5, "unjudged"), (50, "disagrees")])
@@ -132,4 +132,4 @@ def test_no_cell_says_no_harm(tmp_path):
     (plan,) = plans_of(tmp_path, FILE.replace("duration: 1s", "duration: 3s") + chaos)
     whole = execute(plan, tmp_path, group="g", watch=lambda _: None).summary
     table = shown_periods({"whole": [Run(plan, whole)], "lost": [Run(plan, replace(whole, lost_clients=LOST))]})
-    assert [cell.text for cell in table.rows[1].cells] == ["no harm", "clients lost"]
+    assert [cell.text for cell in table.rows[1].cells] == ["no impact", "clients lost"]

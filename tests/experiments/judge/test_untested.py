@@ -36,7 +36,7 @@ workload: {register: {rate: 50/s, keys: 1, client_regions: us-east-1, mix: {read
 check: [linearizable]
 """
 FENCING = Path(__file__).parents[1] / "spec" / "pairs" / "fencing.yaml"
-CLAUSE = "n2,n3 answered no request"
+CLAUSE = "n2,n3 responded to no request"
 CRASH = "[{at: 500ms, for: 100ms, crash: {nodes: all}, max_affected: all}]"
 
 
@@ -51,7 +51,7 @@ def file(tmp_path, monkeypatch):
     ("sets", "untested"),
     [
         ({}, (CLAUSE,)),
-        ({"chaos": CRASH}, (CLAUSE, "n1 answered nothing after restarting")),
+        ({"chaos": CRASH}, (CLAUSE, "n1 responded to nothing after restarting")),
         ({"system": "raft", "duration": "3s"}, ()),
     ],
 )
@@ -72,7 +72,7 @@ def test_a_server_that_sent_only_errors_is_not_called_idle(file, error):
         recording.history[0], server=recording.topology.servers[1], error=error, outcome=outcome_of(error)
     )
     gaps = gaps_of(result.stored.plan, replace(recording, history=[refused, *recording.history]))
-    assert list(clauses_of(gaps)) == ["n3 answered no request", "n2 replied only with errors"]
+    assert list(clauses_of(gaps)) == ["n3 responded to no request", "n2 replied only with errors"]
 
 
 @pytest.mark.parametrize(
@@ -165,7 +165,7 @@ def test_no_level_passes_without_a_transaction_or_with_one_client(tmp_path, sets
 @pytest.mark.parametrize(
     ("variant", "choose", "clauses"),
     [
-        ("unfenced", "leader", ["n2 was a second leader, but served no request"]),
+        ("unfenced", "leader", ["n2 was a second leader, but responded to no request"]),
         ("unfenced", "spread", []),
         ("raft", "leader", []),
     ],

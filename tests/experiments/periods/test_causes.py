@@ -14,7 +14,7 @@ def no_leader(begin_s, end_s, **fields):
 @pytest.mark.parametrize(("until_s", "is_stated"), [(6.99, False), (7.01, True)])
 def test_a_cause_is_stated_from_two_thirds_of_the_failed_requests_on(until_s, is_stated):
     text = under_cut([failed(5, 8), failed(5, until_s, is_saturated=True)])
-    assert text == "no answers for 3 s (300 failed)" + ("; n1 is saturated" if is_stated else "")
+    assert text == "outage for 3 s (300 failed)" + ("; n1 is saturated" if is_stated else "")
 
 
 def test_slow_answers_have_a_cause_only_if_none_failed():
@@ -38,7 +38,7 @@ def test_the_cluster_s_outage_is_divided_among_the_periods():
     assert cells["10-20 s: healed"].endswith("; no leader with a quorum for 2 s")
 
 
-@pytest.mark.parametrize(("is_failover", "text"), [(False, "no harm"), (True, "no harm; new leader after 0.2 s")])
+@pytest.mark.parametrize(("is_failover", "text"), [(False, "no impact"), (True, "no impact; new leader after 0.2 s")])
 def test_beside_no_harm_only_a_new_leader_is_stated(is_failover, text):
     assert under_cut([], outages=no_leader(5, 5.2, is_failover=is_failover)) == text
 

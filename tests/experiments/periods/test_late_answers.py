@@ -17,8 +17,8 @@ def test_a_run_without_faults_whose_answers_are_late_has_a_usual_harm():
 def test_late_answers_that_need_no_fault_are_no_harm_of_it():
     overloaded = made([Fault("cut", 10)], [taking(1_500, 0, 20, every=3)])
     before, under_fault = cells_of(overloaded).values()
-    assert before.endswith("34% of answers take 1.5 s")
-    assert under_fault == "slow answers as usual"
+    assert before.endswith("34% of requests take 1.5 s")
+    assert under_fault == "slow responses as without faults"
     assert not overloaded.run.impact.harms
 
 

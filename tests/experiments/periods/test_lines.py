@@ -22,10 +22,10 @@ def two_designs():
 def test_a_period_without_harm_takes_one_line():
     assert lines(shown_of(made(CUT, [stale(5, 10)])), 80)[:5] == [
         "0-5 s: without a fault",
-        "  answers take 4 ms",
+        "  latency 4 ms",
         "5-10 s: cut",
         "  all reads stale for 5 s (250)",
-        "10-20 s: healed: no harm",
+        "10-20 s: healed: no impact",
     ]
 
 
@@ -33,18 +33,18 @@ def test_two_designs_stand_side_by_side():
     assert lines(two_designs(), 80)[:7] == [
         "  a                                       b",
         "0-5 s: without a fault",
-        "  answers take 4 ms                       answers take 4 ms",
+        "  latency 4 ms                       latency 4 ms",
         "5-10 s: cut",
-        "  no answers in eu for all 5 s            all reads stale for 5 s (250)",
+        "  outage in eu for all 5 s            all reads stale for 5 s (250)",
         "   (250 failed)",
-        "10-20 s: healed: no harm",
+        "10-20 s: healed: no impact",
     ]
 
 
 def test_on_a_narrow_screen_they_stand_one_below_the_other():
     found = lines(two_designs(), 50)
     assert found[found.index("5-10 s: cut") + 1 :][:3] == [
-        "  a              no answers in eu for all 5 s",
+        "  a              outage in eu for all 5 s",
         "                  (250 failed)",
         "  b              all reads stale for 5 s (250)",
     ]
@@ -52,12 +52,12 @@ def test_on_a_narrow_screen_they_stand_one_below_the_other():
 
 def test_a_long_cell_that_both_designs_have_is_written_once():
     hits = [failed(5, 10, who="eu")]
-    assert "  both: no answers in eu for all 5 s (250 failed)" in lines(shown_of(made(CUT, hits), made(CUT, hits)), 80)
+    assert "  both: outage in eu for all 5 s (250 failed)" in lines(shown_of(made(CUT, hits), made(CUT, hits)), 80)
 
 
 def test_designs_without_harm_share_a_line_even_if_their_words_differ():
     table = shown_of(made(CUT), made(CUT, [stale(0, 20, every=5)]))
-    assert "5-10 s: cut: a: no harm; b: stale reads as usual" in lines(table, 80)
+    assert "5-10 s: cut: a: no impact; b: stale reads as without faults" in lines(table, 80)
 
 
 @pytest.mark.parametrize("width", [20, 40, 59, 60, 80, 120])

@@ -62,7 +62,7 @@ def test_a_request_is_not_late_within_the_usual_latency_however_high_that_is(due
 def test_late_requests_stay_in_their_period_though_they_wait_into_a_time_without_answers():
     cells = cells_of(made(CUT, [failed(4, 4.04, wait_ms=2_000), failed(5, 8)]))
     assert cells["0-5 s: without a fault"].startswith("4 failed;")
-    assert cells["5-10 s: cut"] == "no answers for 3 s (300 failed)"
+    assert cells["5-10 s: cut"] == "outage for 3 s (300 failed)"
 
 
 def test_the_requests_of_the_warm_up_count_nowhere():

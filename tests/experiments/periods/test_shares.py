@@ -20,7 +20,7 @@ SHOP = frozenset(["shop"])
         (Hit(5, 10, "refused"), "all requests refused for 5 s (500): circuit open"),
         (stale(5, 10, every=5), "20% of reads stale for 5 s (50)"),
         (stale(6, 6.08), "4 of 250 reads stale"),
-        (taking(100, 5, 10, every=3), "34% of answers take 100 ms"),
+        (taking(100, 5, 10, every=3), "34% of requests take 100 ms"),
         (taking(100, 6, 6.08), "8 slow, up to 100 ms"),
     ],
 )
@@ -30,7 +30,7 @@ def test_the_forms_of_a_share(hit, text):
 
 def test_a_share_has_the_time_from_its_first_request_to_its_last():
     assert under_cut([stale(6, 8)]) == "all reads stale for 2 s (100)"
-    assert under_cut([taking(100, 6, 7)]) == "for 1 s, all answers take 100 ms"
+    assert under_cut([taking(100, 6, 7)]) == "for 1 s, all requests take 100 ms"
 
 
 @pytest.mark.parametrize(
@@ -91,7 +91,9 @@ def test_the_failures_of_a_closed_loop_are_only_counted():
     assert under_cut([failed(5, 10, every=25)], closed_loops=SHOP) == "20 failed"
 
 
-@pytest.mark.parametrize(("every", "text"), [(8, "stale reads as usual"), (4, "26% of reads stale for 5 s (64)")])
+@pytest.mark.parametrize(
+    ("every", "text"), [(8, "stale reads as without faults"), (4, "26% of reads stale for 5 s (64)")]
+)
 def test_a_share_within_chance_of_the_usual_one_is_as_usual(every, text):
     assert under_cut([stale(0, 5, every=10), stale(5, 10, every=every)]) == text
 
@@ -119,15 +121,15 @@ def test_shares_differ_beyond_two_standard_errors(hits, is_beyond):
 
 @pytest.mark.parametrize(("wait_ms", "is_slow"), [(8.9, False), (9, True)])
 def test_a_slow_answer_takes_twice_the_median_and_1_ms_more(wait_ms, is_slow):
-    assert (under_cut([taking(wait_ms, 5, 10, every=5)]) != "no harm") == is_slow
+    assert (under_cut([taking(wait_ms, 5, 10, every=5)]) != "no impact") == is_slow
 
 
 @pytest.mark.parametrize(("wait_ms", "is_slow"), [(29, False), (30, True)])
 def test_a_slow_answer_takes_half_as_long_again_as_the_usual_p99(wait_ms, is_slow):
-    assert (under_cut([taking(20, 0, 5, every=20), taking(wait_ms, 5, 10, every=5)]) != "no harm") == is_slow
+    assert (under_cut([taking(20, 0, 5, every=20), taking(wait_ms, 5, 10, every=5)]) != "no impact") == is_slow
 
 
-@pytest.mark.parametrize(("wait_ms", "text"), [(99, "no harm"), (100, "1 read slow, up to 100 ms")])
+@pytest.mark.parametrize(("wait_ms", "text"), [(99, "no impact"), (100, "1 read slow, up to 100 ms")])
 def test_a_single_slow_answer_is_stated_from_100_ms_on(wait_ms, text):
     assert under_cut([taking(wait_ms, 6, 6.01)]) == text
 
@@ -162,12 +164,12 @@ def test_a_far_worse_seed_has_half_as_many_requests_again_and_five_more(end_s, t
 
 def test_slow_reads_and_writes_that_differ_have_the_range_of_their_medians():
     hits = [taking(70, 5, 10, every=5, who="read"), taking(140, 5, 10, every=5, who="write")]
-    assert under_cut(hits).endswith("% of answers take 70 to 140 ms")
+    assert under_cut(hits).endswith("% of requests take 70 to 140 ms")
 
 
 def test_a_seed_with_too_few_requests_for_a_time_does_not_lengthen_that_of_the_others():
     many, few = [taking(220, 5, 5.4)], [taking(220, 5, 5.02)]
-    assert under_cut(many, few, many) == "for 0.4 s, all answers take 220 ms"
+    assert under_cut(many, few, many) == "for 0.4 s, all requests take 220 ms"
 
 
 def test_each_region_has_its_own_median_and_its_own_worst_seed():
@@ -186,7 +188,7 @@ def test_failures_are_more_than_those_of_an_outage_in_the_same_seed():
 
 def test_a_range_of_medians_is_followed_by_a_longer_wait():
     hits = [taking(70, 5, 10, every=5, who="read"), taking(140, 5, 10, every=5, who="write"), taking(160, 7, 7.01)]
-    assert under_cut(hits).endswith("% of answers take 70 to 140 ms (up to 160 ms)")
+    assert under_cut(hits).endswith("% of requests take 70 to 140 ms (up to 160 ms)")
 
 
 def test_a_share_names_no_users_who_had_no_such_requests(monkeypatch):

@@ -78,19 +78,22 @@ def test_of_the_steps_that_begin_together_the_one_that_was_last_to_set_in_gets_t
 
 def test_designs_with_one_schedule_share_their_headings():
     cut = [Fault("cut", 5, 10)]
-    assert rows_of(made(cut), made(cut, [stale(5, 10)]))["5-10 s: cut"] == ["no harm", "all reads stale for 5 s (250)"]
+    assert rows_of(made(cut), made(cut, [stale(5, 10)]))["5-10 s: cut"] == [
+        "no impact",
+        "all reads stale for 5 s (250)",
+    ]
 
 
 def test_a_step_at_different_times_has_each_design_s_time_in_its_cell():
     rows = rows_of(made([Fault("cut", 5, 10)]), made([Fault("cut", 7, 9)]))
-    assert rows["cut"] == ["5-10 s; no harm", "7-9 s; no harm"]
+    assert rows["cut"] == ["5-10 s; no impact", "7-9 s; no impact"]
 
 
 def test_a_design_may_lack_a_step_or_only_its_overlap_with_another():
     both = made([Fault("cut", 5, 10), Fault("kill", 7, 10)])
-    assert rows_of(both, made([Fault("cut", 5, 10)]))["7-10 s: cut + kill"] == ["no harm", "no such step"]
+    assert rows_of(both, made([Fault("cut", 5, 10)]))["7-10 s: cut + kill"] == ["no impact", "no such step"]
     apart = made([Fault("cut", 5, 10), Fault("kill", 12, 14)])
-    assert rows_of(both, apart)["7-10 s: cut + kill"] == ["no harm", "no such period"]
+    assert rows_of(both, apart)["7-10 s: cut + kill"] == ["no impact", "no such period"]
 
 
 def test_different_steps_at_one_time_share_a_row():
@@ -116,7 +119,7 @@ def test_seeds_whose_faults_come_in_another_order_share_the_rows_of_the_same_fau
     assert [heading for heading in headings(seeds) if " + " in heading] == ["7-10 s: cut + kill"]
 
 
-@pytest.mark.parametrize(("wait_ms", "text"), [(4, "no harm"), (40, "in 1 of 3 runs, answers take 40 ms")])
+@pytest.mark.parametrize(("wait_ms", "text"), [(4, "no impact"), (40, "in 1 of 3 runs, latency 40 ms")])
 def test_a_seed_without_usual_latencies_is_stated_if_it_is_far_slower_than_the_others(wait_ms, text):
     without_usual = made([Fault("cut", 0, 10)], [taking(wait_ms, 0, 20)])
     assert cells_of([without_usual, cut(), cut()])["10-20 s: healed"] == text
@@ -124,4 +127,4 @@ def test_a_seed_without_usual_latencies_is_stated_if_it_is_far_slower_than_the_o
 
 def test_a_period_that_only_some_seeds_have_says_so():
     seeds = [made([Fault("cut", 5, 10), Fault("kill", at_s, at_s + 1)]) for at_s in (7, 7, 12)]
-    assert cells_of(seeds)["7-8 s: cut + kill"] == "only in 2 of 3 runs; no harm"
+    assert cells_of(seeds)["7-8 s: cut + kill"] == "only in 2 of 3 runs; no impact"

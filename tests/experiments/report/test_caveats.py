@@ -23,7 +23,7 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0}
         ("a: uptime >= 95%", ["1,490 operations were never sent"]),
         (
             "a.latency_p99_ms <= 2 * b.latency_p99_ms[answered=true]",
-            ["this leaves out 1,537 operations that got no answer or an error, or found no free client"],
+            ["this leaves out 1,537 operations that got no response or an error, or found no free client"],
         ),
         ("latency_p99_ms <= 1s", []),
         ("latency_p99_ms[answered=true] <= 1s", []),
@@ -41,8 +41,8 @@ def test_an_expectation_says_what_its_figure_leaves_out(line: str, says: list[st
 def test_latencies_say_how_many_operations_had_none() -> None:
     history = [operation(200, 1), operation(210, 50, outcome="info", error="timed-out"), operation(220, 1)]
     metrics, note = measure(recording(history)), "latencies leave out 1 of 3 operations"
-    assert of_latencies(metrics) == f"{note}, which got no answer or an error"
-    assert of_latencies(metrics, Effects(errors={})) == f"{note}, which got no answer"
+    assert of_latencies(metrics) == f"{note}, which got no response or an error"
+    assert of_latencies(metrics, Effects(errors={})) == f"{note}, which got no response"
     assert of_latencies(metrics, Effects(errors={"no-leader": 1})) == f"{note}: 1 ended with no-leader"
     raised = Effects(errors={"failed: KeyError": 1})
     assert of_latencies(metrics, raised) == f"{note}: 1 ended with KeyError (outcome unknown)"

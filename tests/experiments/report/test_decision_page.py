@@ -101,7 +101,7 @@ def test_a_mark_is_of_the_worst_scenario_to_which_the_limit_applies(scenarios):
 def test_a_limited_percentile_counts_failed_requests_as_the_limit_does(scenarios):
     assert max(values(scenarios.runs, "all", "latency_p99_ms")) < 400
     assert readings(scenarios.runs, "latency p99")["all"].seeds.median == inf
-    assert ">no answer</text>" in scenarios.runs.plot("availability", "latency_p99_ms").svg
+    assert ">no response</text>" in scenarios.runs.plot("availability", "latency_p99_ms").svg
 
 
 def test_a_plot_of_two_metrics_has_the_marks_of_the_page(three):

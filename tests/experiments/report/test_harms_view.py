@@ -45,10 +45,8 @@ def test_under_a_chart_stand_the_two_worst_facts_and_the_rest_is_in_the_tooltip(
     run = cut(failed(5, 7), stale(7, 10, wait_ms=90), taking(90, 7, 10, who="write")).having(grave("lost", count=3))
     table = with_chart_series(scenarios_of({"crash": [run]}))
     _, (tooltip, caption) = re.findall(r'<div class="phrases" title="(.*?)">(.*?)</div>', harms_view.drawn(table))
-    assert re.findall(r">([^<]+)</span>", caption) == ["3 writes lost", "no answers for 2.1 s"]
-    assert tooltip == (
-        "3 writes lost; no answers for 2.1 s (200 failed); answers take 90 ms; all reads stale for 3 s (150)"
-    )
+    assert re.findall(r">([^<]+)</span>", caption) == ["3 writes lost", "outage for 2.1 s"]
+    assert tooltip == ("3 writes lost; outage for 2.1 s (200 failed); latency 90 ms; all reads stale for 3 s (150)")
 
 
 def test_the_list_of_a_run_has_every_period_in_order_of_time():
@@ -56,8 +54,8 @@ def test_the_list_of_a_run_has_every_period_in_order_of_time():
     listed = harm_list(shown_periods({"": [design.having(grave("lost", count=3)).run]}))
     rows = dict(re.findall('<th scope="row">(.*?)</th>(.*?)</tr>', listed))
     assert [title.partition(":")[0] for title in rows] == ["0-4.5 s", "4.5-6.5 s", "12-14 s", "14-20 s", "at the end"]
-    assert "no answers for 1 s (100 failed)" in rows["4.5-6.5 s: cut"]
-    assert "no answers for all 2 s (200 failed)" in rows["12-14 s: kill"]
+    assert "outage for 1 s (100 failed)" in rows["4.5-6.5 s: cut"]
+    assert "outage for all 2 s (200 failed)" in rows["12-14 s: kill"]
     assert "3 writes lost" in rows["at the end"]
 
 

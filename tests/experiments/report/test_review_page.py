@@ -106,7 +106,7 @@ def test_a_reader_goes_from_the_answer_to_the_violation_and_back(store, page, br
 def test_variants_share_an_axis_and_each_has_its_own_faults_and_marks(store, page, browser):
     seen = browser.open(page)
     assert [seen.count(f"[data-chart={name}] [data-series]") for name in overlay.CHARTS] == [2] * 4
-    assert "no answer" in seen.page.locator("[data-chart=p99] .axis text").all_text_contents()
+    assert "no response" in seen.page.locator("[data-chart=p99] .axis text").all_text_contents()
     assert (seen.count("[data-chart=faults] .fault"), seen.count("#overlay .band")) == (2, 0)
     assert seen.count(".break-first") == 2
     run = failed_runs(store)[1]
@@ -157,8 +157,8 @@ def test_a_verdict_of_a_release_gets_its_marks_from_the_events(store, tmp_path):
 @pytest.mark.parametrize(
     ("limit", "value", "pages", "said"),
     [
-        ("MOST_RUNS", 1, 1, "pages of runs cover only 1"),
-        ("MOST_BYTES", 1_000, 0, "lacks the pages of 2 runs"),
+        ("MOST_RUNS", 1, 1, "reports of runs cover only 1"),
+        ("MOST_BYTES", 1_000, 0, "omits the reports of 2 runs"),
         ("MOST_MESSAGES", 100, 2, "hold only some of their messages"),
     ],
 )

@@ -102,7 +102,7 @@ def test_the_first_screen_reaches_the_strips_and_a_menu_splits_the_charts(region
     strips = seen.page.locator("[data-part=strips]").bounding_box()
     assert strips["y"] + strips["height"] < 860
     assert seen.count("[data-part=strips] [data-layer=failed]") > 0
-    assert "no answers" in seen.text(".harms.periods")
+    assert "outage" in seen.text(".harms.periods")
     assert "all is a trade-off against one" in seen.text("#verdict")
     line, drawn = seen.page.locator("[data-chart=p50] [data-series=all]"), set()
     for menu, name in (("Region", ""), ("Region", "eu-west-1"), ("Operation", "write")):
@@ -115,7 +115,7 @@ def test_the_first_screen_reaches_the_strips_and_a_menu_splits_the_charts(region
 def test_a_page_has_its_answer_then_who_was_harmed_and_then_the_periods(regions, tmp_path, name, answer):
     splitbrain("report", name, "-o", tmp_path / "page.html", store=regions / "runs")
     page = (tmp_path / "page.html").read_text()
-    parts = answer, "<h3>Who was harmed, and when<", "<h2>Periods<", ">3-5 s: eu-west-1 cut off<", "<h2>Over time<"
+    parts = answer, "<h3>Who was affected, and when<", "<h2>Periods<", ">3-5 s: eu-west-1 cut off<", "<h2>Over time<"
     assert sorted(parts, key=page.index) == list(parts)
 
 

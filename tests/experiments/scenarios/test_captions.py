@@ -60,13 +60,13 @@ THREE_HARMS = stale(5, 10, "us"), failed(5, 6, who="eu"), Hit(12, 17, "refused",
 @pytest.mark.parametrize(
     ("hits", "phrases"),
     [
-        ([], ["no harm"]),
-        pytest.param(THREE_HARMS, ["50% of requests refused for 5 s", "no answers in eu for 1 s"], id="worst first"),
-        pytest.param([failed(5, 15), stale(16, 16.4)], ["no answers for 10 s"], id="a far milder one"),
-        pytest.param([failed(5, 9, who="eu"), failed(5, 8, who="us")], ["no answers for 3 to 4 s"], id="like outages"),
-        ([failed(5, 9, who="eu"), failed(5, 6, who="us")], ["no answers in eu for 4 s", "no answers in us for 1 s"]),
-        ([failed(5, 6), failed(8, 10)], ["no answers for a total of 3 s"]),
-        ([taking(40, 10, 15)], ["after the heal, 100% of answers take 40 ms for 5 s"]),
+        ([], ["no impact"]),
+        pytest.param(THREE_HARMS, ["50% of requests refused for 5 s", "outage in eu for 1 s"], id="worst first"),
+        pytest.param([failed(5, 15), stale(16, 16.4)], ["outage for 10 s"], id="a far milder one"),
+        pytest.param([failed(5, 9, who="eu"), failed(5, 8, who="us")], ["outage for 3 to 4 s"], id="like outages"),
+        ([failed(5, 9, who="eu"), failed(5, 6, who="us")], ["outage in eu for 4 s", "outage in us for 1 s"]),
+        ([failed(5, 6), failed(8, 10)], ["outages for a total of 3 s"]),
+        ([taking(40, 10, 15)], ["after the heal, 100% of requests take 40 ms for 5 s"]),
     ],
 )
 def test_a_chart_has_the_one_or_two_worst_facts(hits, phrases):
@@ -80,7 +80,7 @@ def test_under_a_chart_a_loss_comes_first_and_leaves_room_for_one_more_fact():
 
 def test_under_a_chart_the_worst_seed_follows_the_median():
     seeds = [cut(failed(5, end_s)) for end_s in (7, 14, 6)]
-    assert under_chart(seeds) == ["no answers for 2 s", "in the worst run, no answers for 9 s"]
+    assert under_chart(seeds) == ["outage for 2 s", "in the worst run, outage for 9 s"]
 
 
 @pytest.mark.parametrize(("until_s", "texts"), [(6, ["eu down 8 s"]), (8, ["eu down 8 s", "us down 3 s"])])

@@ -17,11 +17,11 @@ def usual_text(design, calm):
 @pytest.mark.parametrize(
     ("hits", "expected"),
     [
-        ([], "no harm"),
-        ([failed(7, 12)], "no answers for 5 s (500 failed)"),
-        ([failed(5, 6), failed(12, 15)], "no answers for a total of 4 s, in outages of up to 3 s (400 failed)"),
-        ([failed(10, 12)], "after the heal, no answers for 2 s (200 failed)"),
-        ([failed(7, 20, who="eu")], "no answers in eu for 13 s, to the end (650 failed)"),
+        ([], "no impact"),
+        ([failed(7, 12)], "outage for 5 s (500 failed)"),
+        ([failed(5, 6), failed(12, 15)], "outages for a total of 4 s, each up to 3 s (400 failed)"),
+        ([failed(10, 12)], "after the heal, outage for 2 s (200 failed)"),
+        ([failed(7, 20, who="eu")], "outage in eu for 13 s, to the end (650 failed)"),
     ],
 )
 def test_a_time_without_answers_is_not_cut_at_the_heal(hits, expected):
@@ -31,11 +31,11 @@ def test_a_time_without_answers_is_not_cut_at_the_heal(hits, expected):
 @pytest.mark.parametrize(
     ("hits", "expected"),
     [
-        ([taking(40, 5, 10)], "answers take 40 ms"),
-        ([taking(40, 10, 20)], "after the heal, answers take 40 ms, to the end"),
-        ([taking(40, 5, 20)], "answers take 40 ms; these latencies stay after the heal, to the end"),
-        ([taking(90, 5, 10), taking(20, 10, 20)], "answers take 90 ms; after the heal, answers take 20 ms, to the end"),
-        ([taking(40, 5, 10.5)], "answers take 40 ms"),
+        ([taking(40, 5, 10)], "latency 40 ms"),
+        ([taking(40, 10, 20)], "after the heal, latency 40 ms, to the end"),
+        ([taking(40, 5, 20)], "latency 40 ms; these latencies stay after the heal, to the end"),
+        ([taking(90, 5, 10), taking(20, 10, 20)], "latency 90 ms; after the heal, latency 20 ms, to the end"),
+        ([taking(40, 5, 10.5)], "latency 40 ms"),
         ([stale(5, 12)], "all reads stale for 5 s (250); after the heal, all reads stale for 2 s (100)"),
     ],
 )
@@ -51,8 +51,8 @@ def test_the_time_between_the_repetitions_of_a_fault_does_not_dilute_its_harm():
 @pytest.mark.parametrize(
     ("hits", "expected"),
     [
-        ([taking(20, 5, 11), taking(90, 11, 15)], "answers take 90 ms for 4 s"),
-        ([taking(90, 5, 15)], "answers take 90 ms"),
+        ([taking(20, 5, 11), taking(90, 11, 15)], "latency 90 ms for 4 s"),
+        ([taking(90, 5, 15)], "latency 90 ms"),
         ([stale(5, 11, every=25), stale(11, 15)], "all reads stale for 4 s (200, and 12 at other times)"),
         ([stale(5, 15, every=5)], "20% of reads stale for 10 s (100)"),
     ],
@@ -72,19 +72,19 @@ def test_of_periods_that_differ_a_cell_states_the_worse_with_its_time(hits, expe
     ],
 )
 def test_a_time_without_answers_is_after_the_heal_only_if_it_follows_the_last_one(faults, hit, is_after_heal):
-    assert text(made(faults, [hit])).startswith("after the heal, no answers") == is_after_heal
+    assert text(made(faults, [hit])).startswith("after the heal, outage") == is_after_heal
 
 
 def test_those_who_waited_out_an_outage_are_not_also_slow_after_the_heal():
-    assert text(cut(Hit(8, 12, until_s=12))) == "no answers for 4 s (400 waited)"
+    assert text(cut(Hit(8, 12, until_s=12))) == "outage for 4 s (400 waited)"
 
 
 def test_failures_before_the_first_fault_are_not_the_scenario_s():
-    assert text(cut(failed(1, 3))) == "no harm"
+    assert text(cut(failed(1, 3))) == "no impact"
 
 
 def test_slow_answers_never_hide_failures():
-    assert text(cut(taking(90, 5, 10), failed(6, 6.1))) == "10 failed; answers take 90 ms"
+    assert text(cut(taking(90, 5, 10), failed(6, 6.1))) == "10 failed; latency 90 ms"
 
 
 @pytest.mark.parametrize("slot", ["failed", "refused"])
@@ -97,18 +97,18 @@ def test_a_cell_has_the_median_seed_and_the_losses_of_any():
     seeds = [cut(failed(5, 6)).having(grave("lost", count=2)), cut(failed(5, 7)), cut(failed(5, 14))]
     assert text(seeds).split("; ") == [
         "in 1 of 3 runs, 2 writes lost",
-        "no answers for 2 s (200 failed)",
-        "in the worst run, no answers for 9 s (900 failed)",
+        "outage for 2 s (200 failed)",
+        "in the worst run, outage for 9 s (900 failed)",
     ]
 
 
 def test_the_worst_run_says_if_it_never_recovered():
     seeds = [cut(failed(5, end_s)) for end_s in (7, 7, 20)]
-    assert "in the worst run, no answers for all 15 s, to the end (1,500 failed)" in text(seeds).split("; ")
+    assert "in the worst run, outage for all 15 s, to the end (1,500 failed)" in text(seeds).split("; ")
 
 
 def test_beside_a_loss_a_cell_does_not_say_no_harm():
-    assert text(cut().having(grave("lost", count=2))) == "2 writes lost; answers as usual"
+    assert text(cut().having(grave("lost", count=2))) == "2 writes lost; responses as without faults"
 
 
 def test_a_harm_with_too_few_requests_to_tell_is_stated():
@@ -117,17 +117,17 @@ def test_a_harm_with_too_few_requests_to_tell_is_stated():
 
 @pytest.mark.parametrize(
     ("hit", "expected"),
-    [(stale(0, 20, every=5), "stale reads as usual"), (failed(0, 20, every=5), "failures as usual")],
+    [(stale(0, 20, every=5), "stale reads as without faults"), (failed(0, 20, every=5), "failures as without faults")],
 )
 def test_what_the_calm_run_has_too_is_as_usual_and_never_no_harm(hit, expected):
     assert text(cut(hit), calm=made(hits=[hit])) == expected
 
 
 def test_the_calm_run_says_what_is_usual_and_not_the_time_before_the_fault():
-    assert text(cut(taking(40, 0, 10))) == "answers take 40 ms"
+    assert text(cut(taking(40, 0, 10))) == "latency 40 ms"
 
 
-@pytest.mark.parametrize(("wait_ms", "expected"), [(40, "no harm"), (90, "answers take 90 ms")])
+@pytest.mark.parametrize(("wait_ms", "expected"), [(40, "no impact"), (90, "latency 90 ms")])
 def test_a_load_that_slows_the_calm_run_too_is_not_blamed_on_the_fault(wait_ms, expected):
     load = {"rates": (100, 300)}  # it changes at 5 s
     calm = made(hits=[taking(40, 5, 20)], **load)
@@ -137,7 +137,7 @@ def test_a_load_that_slows_the_calm_run_too_is_not_blamed_on_the_fault(wait_ms, 
 
 def test_without_a_calm_run_the_time_before_the_fault_is_the_usual():
     run = cut(taking(9, 0, 20), taking(40, 5, 10))
-    assert (usual_text(run, calm=[]), text(run, calm=[])) == ("answers take 9 ms", "answers take 40 ms")
+    assert (usual_text(run, calm=[]), text(run, calm=[])) == ("latency 9 ms", "latency 40 ms")
 
 
 def test_a_fault_from_the_start_leaves_the_usual_unseen():
@@ -151,24 +151,24 @@ def test_failures_at_the_start_are_in_the_row_without_a_fault():
 
 def test_a_run_whose_requests_are_lost_says_so_and_lists_its_stored_harms():
     lost = cut(failed(5, 7, who="eu")).having(grave("lost", count=2)).without_requests()
-    assert text(lost) == "the requests can't be read; no answers in eu for 2 s (100 failed); 2 writes lost"
+    assert text(lost) == "the requests can't be read; outage in eu for 2 s (100 failed); 2 writes lost"
 
 
 def test_if_only_some_seeds_are_lost_the_others_give_the_numbers():
     seeds = [cut(failed(5, 7)), cut(failed(5, 9)).without_requests()]
-    assert text(seeds) == "the requests can't be read in 1 of 2 runs; no answers for 2 s (200 failed)"
+    assert text(seeds) == "the requests can't be read in 1 of 2 runs; outage for 2 s (200 failed)"
 
 
 def test_a_calm_run_whose_requests_are_lost_leaves_the_time_before_the_fault_as_the_usual():
     run, calm = cut(taking(40, 5, 10)), made().without_requests()
-    assert (usual_text(run, calm), text(run, calm)) == ("the requests can't be read", "answers take 40 ms")
+    assert (usual_text(run, calm), text(run, calm)) == ("the requests can't be read", "latency 40 ms")
 
 
 def test_a_fault_s_harms_never_stand_without_a_fault_if_the_requests_are_lost():
     table = scenarios_of({"cut": [cut(failed(5, 8)).without_requests()]}, calm=[[]])
     assert table.usual.cells[0].text == "the requests can't be read"
-    assert "no answers for 3 s" in table.rows[0].cells[0].text
+    assert "outage for 3 s" in table.rows[0].cells[0].text
 
 
 def test_a_latency_that_ended_with_the_last_heal_does_not_last_to_the_end():
-    assert text(made([Fault("slow", 5, 19), Fault("jump", 6)], [taking(6, 5, 19)])) == "answers take 6 ms for 14 s"
+    assert text(made([Fault("slow", 5, 19), Fault("jump", 6)], [taking(6, 5, 19)])) == "latency 6 ms for 14 s"

@@ -50,7 +50,7 @@ def test_each_failure_has_a_line_and_an_axis_stands_where_the_scale_changes():
 
 def test_a_loss_stands_below_the_strip_and_a_cause_in_a_note():
     texts = squeezed(drawn({"kill": [outage(3, is_saturated=True).having(grave("lost", count=2)), cut()]}))
-    assert texts[3:5] == [f"kill {STRIP} down 3 s (300) [1] {STRIP} no harm", "2 writes lost"]
+    assert texts[3:5] == [f"kill {STRIP} down 3 s (300) [1] {STRIP} no impact", "2 writes lost"]
     assert texts[-1] == "[1] n1 is saturated"
 
 

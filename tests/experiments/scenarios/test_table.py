@@ -26,7 +26,7 @@ def test_a_table_says_how_to_check_losses():
 
 def test_a_table_with_a_loss_does_not_say_that_none_was_checked():
     table = scenarios_of({"cut": [cut().having(grave("lost", count=3), checks_losses=False)]})
-    assert table.summary.startswith("Other losses were not checked")
+    assert table.summary.startswith("Other data loss was not checked")
 
 
 def test_rows_keep_their_order_and_only_neighbours_that_read_the_same_are_joined():
@@ -37,8 +37,8 @@ def test_rows_keep_their_order_and_only_neighbours_that_read_the_same_are_joined
 
 def test_places_that_harm_different_users_are_not_joined():
     assert texts({"cut": [{region: down(2, region) for region in ("eu", "us")}]}) == {
-        "cut at eu": ["no answers in eu for 2 s (100 failed)"],
-        "cut at us": ["no answers in us for 2 s (100 failed)"],
+        "cut at eu": ["outage in eu for 2 s (100 failed)"],
+        "cut at us": ["outage in us for 2 s (100 failed)"],
     }
 
 
@@ -50,25 +50,25 @@ def test_by_place_no_place_is_joined():
 
 def test_a_place_where_designs_differ_is_shown_beside_a_worse_one():
     assert texts({"down": [{"lb": down(9), "app": down(1)}, {"lb": down(9), "app": cut()}]}) == {
-        "down at app": ["no answers for 1 s (100 failed)", "no harm"],
-        "down at lb": ["no answers for 9 s (900 failed)"] * 2,
+        "down at app": ["outage for 1 s (100 failed)", "no impact"],
+        "down at lb": ["outage for 9 s (900 failed)"] * 2,
     }
 
 
 def test_a_follower_meets_only_the_places_without_a_leader():
     near, spread = {"leader": down(5), "follower": down(1)}, {"leader": down(5), "eu": cut()}
-    assert texts({"down": [near, spread]})["down at eu or follower"] == ["no answers for 1 s (100 failed)", "no harm"]
+    assert texts({"down": [near, spread]})["down at eu or follower"] == ["outage for 1 s (100 failed)", "no impact"]
 
 
 def test_a_harmless_place_is_named():
-    assert texts({"down": [{"leader": down(2), "follower": cut()}]})["down at follower"] == ["no harm"]
+    assert texts({"down": [{"leader": down(2), "follower": cut()}]})["down at follower"] == ["no impact"]
 
 
 def test_a_long_table_names_a_harmless_place_once():
     failures = {f"f{seconds}": [{"leader": down(seconds), "follower": cut()}] for seconds in range(1, 14)}
     _, *rows, harmless = map(str, fitted_lines(with_strip_series(scenarios_of(failures)), 100))
     assert [row.split()[0] for row in rows] == list(failures)
-    assert harmless == f"No harm at follower: {', '.join(failures)}."
+    assert harmless == f"No impact at follower: {', '.join(failures)}."
 
 
 @cache

@@ -139,8 +139,8 @@ def test_one_line_has_the_time_and_the_open_values():
     late = summary(machine_late=LATE, lag_factors={P50: 1.2, P99: 3.0, "availability": 1, "throughput_ops_s": 1})
     idle = summary(too_small=False, lag_factors={})
     assert lag_line([late, idle], {"raft": [late], "dynamo": [idle]}) == (
-        "The machine was late between 3.2 and 6 s in 1 of 2 runs. "
-        "Its lag leaves open latency p50 (raft 300 to 360 ms); latency p99 (raft 300 to 900 ms)."
+        "The machine was overloaded between 3.2 and 6 s in 1 of 2 runs. "
+        "Scheduling delay makes latency p50 (raft 300 to 360 ms); latency p99 (raft 300 to 900 ms) uncertain."
     )
     assert "latency p99 (3 designs)" in lag_line([late], {design: [late] for design in "abc"})
     assert lag_line([idle], {"": [idle]}) == ""

@@ -21,7 +21,7 @@ def test_in_a_narrow_table_designs_that_read_the_same_share_a_line():
 
 @pytest.mark.parametrize(("count", "width", "start"), [(2, 71, "both:"), (3, 99, "each:")])
 def test_a_shared_text_is_written_once_if_it_needs_several_lines(count, width, start):
-    long = "no answers for a very long time"
+    long = "outage for a very long time"
     assert lines([long] * count, width)[1:] == [f"kill {start} {long}"]
     assert lines(["down"] * count, width)[1:] == ["kill" + " down" * count]
 

@@ -16,8 +16,8 @@ def down(seconds):
 def test_each_design_has_its_most_severe_row():
     lengths_s = {"kill": (3, 1), "pause": (9, 2), "wipe": (1, 4), "split": (5, 3)}
     table = scenarios_of({title: list(map(down, pair)) for title, pair in lengths_s.items()})
-    assert worst_cell(table, 0).text == "pause: no answers for 9 s (900 failed)"
-    assert worst_cell(table, 1).text == "wipe: no answers for 4 s (400 failed)"
+    assert worst_cell(table, 0).text == "pause: outage for 9 s (900 failed)"
+    assert worst_cell(table, 1).text == "wipe: outage for 4 s (400 failed)"
 
 
 def test_a_loss_is_worse_than_any_harm_to_requests():
@@ -41,8 +41,8 @@ def test_an_outage_is_worse_than_failures_those_than_stale_reads_and_those_than_
 
 def test_a_period_is_named_with_its_time():
     table = shown_of(cut(failed(9, 13)), cut(taking(90, 0, 20)))
-    assert worst_cell(table, 0).text == "10-20 s: healed: no answers for 3 s more, 4 s in all (300 failed)"
-    assert worst_cell(table, 1).text == "no harm"
+    assert worst_cell(table, 0).text == "10-20 s: healed: outage for 3 s more, 4 s in all (300 failed)"
+    assert worst_cell(table, 1).text == "no impact"
 
 
 def test_a_harm_without_faults_is_not_taken_for_that_of_the_only_failure():
@@ -60,4 +60,4 @@ def test_failed_checks_come_first_and_a_command_that_was_not_done_last():
     checks = HarmCell((Statement("check a passes", "fine"), Statement("check b fails", "check")))
     undone = HarmRow(("repair",), (HarmCell((Statement("not finished", "undone"),)),))
     table = table._replace(rows=(*table.rows, undone), checks=HarmRow((CHECKS,), (checks,)))
-    assert worst_cell(table, 0).text == "check b fails; kill: no answers for 2 s (200 failed); repair: not finished"
+    assert worst_cell(table, 0).text == "check b fails; kill: outage for 2 s (200 failed); repair: not finished"

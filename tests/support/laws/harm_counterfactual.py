@@ -43,11 +43,11 @@ def misattributed(run, other, added):
     _, cells = cells_under_steps(run)
     under_second = [cell for cell in cells if begin_ms <= cell.periods[0].extent.begin_ns / 1e6 < end_ms]
     if added and all(cell.is_as_usual for cell in under_second):
-        yield f"the step adds {added}, and its periods say `no harm`"
+        yield f"the step adds {added}, and its periods say `no impact`"
     if _hides_later_step(run):
         return
     if added and not any(harm.row == 2 for harm in harms_of_requests(run)):
-        yield f"the step adds {added}, and its row has no harm of its own"
+        yield f"the step adds {added}, and its row has no impact of its own"
     harms = [harm for harm in harms_of_requests(run) if harm.row == 1 and not is_of_deliveries(harm)]
     failed = sum(harm.count for harm in harms if harm.slot == "failed")
     ((failed_without,),) = other.history.rows(FAILED, begin=0, end=other.history.end_ms)

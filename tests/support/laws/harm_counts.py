@@ -38,7 +38,7 @@ def miscounted(run):
         yield f"the harms have {dict(found)}, and the history {dict(expected)}"
     usual = {slot for slot, due_ms, _ in harmed_requests(run.calm or run) if run.calm or due_ms < run.disturbed_ms}
     if unusual := set(by_slot(run.impact.as_usual)) - usual:
-        yield f"{unusual} as usual, though there is none without a fault"
+        yield f"{unusual} as without faults, though there is none without a fault"
     for harm in harms:
         if harm.is_total and (answers := answers_within(run.history, harm.users, harm.spans_ms)):
             yield f"{answers} answers in the total outage {harm.spans_ms}"

@@ -143,7 +143,7 @@ def assert_phrase_holds(run, harm, text):
         for some in (seen, beside_outages):
             longest_waits_ms += some.waits_ms[: 1 + some.in_flight + some.open_at_end]
         assert any(longest_ms == pytest.approx(wait_ms, rel=0.06) for wait_ms in longest_waits_ms), "longest"
-    if text.startswith("no answers"):
+    if text.startswith("outage"):
         assert length, "an outage without its length"
         assert not answers_within(run.history, users, harm.spans_ms), "there are answers"
     if rate := re.match(r"([\d.,]+)/s instead", text):

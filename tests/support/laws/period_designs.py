@@ -60,7 +60,7 @@ def _untrue_periods(blocks, truths, judged):
         return
     for time, (all_steps, spans) in rows[runs[0]].items():
         times = {design: _in_period([Cell(truth, spans) for truth in own]) for design, own in truths.items()}
-        left_out = Block(f"{time}: healed", [], dict.fromkeys(truths, "all as usual"))
+        left_out = Block(f"{time}: healed", [], dict.fromkeys(truths, "all as without faults"))
         block, values = by_time.get(time, (left_out, None))
         if not is_true_title(block.title.split(": ", 1)[1], all_steps):
             yield f"{time} has {all_steps}, not `{block.title}`"

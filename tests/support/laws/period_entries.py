@@ -34,7 +34,7 @@ WAYS = (  # to split a measure: by region, by workload, and into reads and write
     lambda _region, workload, _function: workload,
     lambda _region, _workload, function: function in WRITES.split(),
 )
-OF_FAILURES = ("failed", "refused", "no answers", "longest outage", "slowest answer")
+OF_FAILURES = ("failed", "refused", "total outage", "longest outage", "max latency")
 OF_STALE_READS = ("stale reads", "stale for")
 
 
@@ -224,11 +224,11 @@ def _assert_worst_run(text, times, users):
         counts = _counts(times.under("stale reads" if slot == "stale" else slot), users, slot)
         assert count == f"{_far_worse(counts, FEW):,}", f"the counts are {counts}"
     where = "((?: in [^,]+)?)"
-    for bound, length, who in re.findall(f"(> )?({TIME}) without answers{where}", text):
+    for bound, length, who in re.findall(f"total outage (> )?({TIME}){where}", text):
         by_run = _worst_unanswered(times.failures, named(who, users))
         assert_rounds(_far_worse([time.own_ns for time in by_run], 300 * MS), length, "the longest")
         assert bool(bound) == max(by_run).lasts_to_end, f"the runs have {by_run}"
-    for title, wait, who in re.findall(f"(p50|slowest answer) ({TIME}){where}", text):
+    for title, wait, who in re.findall(f"(p50|max latency) ({TIME}){where}", text):
         percent, least_ns = (50, MS) if title == "p50" else (100, 100 * MS)
         by_run_ns = _percentiles_ns(times.under(title), named(who, users), percent)
         assert_rounds(_far_worse(by_run_ns, least_ns), wait, f"the {title}")
@@ -242,11 +242,11 @@ def _assert_worst_run(text, times, users):
 MEASURES = {
     "failed": lambda entry: entry.assert_count("failed"),
     "refused": lambda entry: entry.assert_count("refused"),
-    "no answers": Entry.assert_gap,
+    "total outage": Entry.assert_gap,
     "longest outage": Entry.assert_longest_gap,
     "stale reads": Entry.assert_stale,
     "p50": lambda entry: entry.assert_percentile(50),
-    "slowest answer": lambda entry: entry.assert_percentile(100),
+    "max latency": lambda entry: entry.assert_percentile(100),
     "mean rate": lambda entry: entry.assert_rate(is_lowest=False),
     "lowest throughput": lambda entry: entry.assert_rate(is_lowest=True),
 }
@@ -313,11 +313,15 @@ def unshown(block, times):
         shown = set() if words else titles
         everyone = {group for cell in of_design.failures for group in cell.truth.groups}
         worst_run = next((col.texts.get(design, "") for col in block.columns if col.title == "worst run"), "")
-        if any(cell.pieces for cell in of_design.failures) and "no answers" not in shown:
-            yield f"{block.title}: {design} lacks its time without answers"
+        if any(cell.pieces for cell in of_design.failures) and "total outage" not in shown:
+            yield f"{block.title}: {design} lacks its total outage"
         for title, slot in (("failed", "failed"), ("refused", "refused"), ("stale reads", "stale")):
             counts = _counts(of_design.under(title), everyone, slot)
-            if any(counts) and title not in shown and "as usual" not in (words or "").replace("answers as usual", ""):
+            if (
+                any(counts)
+                and title not in shown
+                and "as without faults" not in (words or "").replace("responses as without faults", "")
+            ):
                 yield f"{block.title}: {design} has {counts} {slot}, and says `{words}`"
             if not words and _far_worse(counts, FEW) and f"{max(counts):,} {slot}" not in worst_run:
                 yield f"{block.title}: {design} has {counts} {slot}, and lacks its worst run"

@@ -22,7 +22,7 @@ COUNTS = r"(?P<counts>[\d,]+(?: \+ [\d,]+)*)"
 VERB, REASON = "(?P<verb>fail|failed|refused|stale)", r"(?:: \D.*)?"
 SLOTS = {"fail": "failed", "failed": "failed", "refused": "refused", "stale": "stale"}
 USUAL_SLOTS = {"failures": "failed", "refusals": "refused", "stale reads": "stale"}
-OF_USERS = re.compile(r"no answers|answers/s|\btake\b|\bslow\b.*up to|\d%|^\d.*\b(failed|refused|stale)\b")
+OF_USERS = re.compile(r"outage|responses/s|\b(take|latency)\b|\bslow\b.*up to|\d%|^\d.*\b(failed|refused|stale)\b")
 
 
 class Piece(NamedTuple):
@@ -189,12 +189,13 @@ class Cell:
     def _assert_phrase(self, phrase):
         forms = {
             "error": "error: (?P<error>[^,]+)",
-            "gap": rf"no answers(?P<who>.*?) for (?:(?P<all>all )|(?P<several>a total of ))?(?P<lengths>{TIMES})"
+            "gap": rf"outage(?P<plural>s)?(?P<who>.*?) for (?:(?P<all>all )|(?P<several>a total of ))?"
+            rf"(?P<lengths>{TIMES})"
             rf"(?P<more> more)?(?:, (?P<whole>{TIMES}) (?P<until>in all|so far))?"
-            rf"(?:, in outages of up to (?P<longest>{TIME}))?"
+            rf"(?:, each up to (?P<longest>{TIME}))?"
             rf"{TO_END}(?: \((?:{COUNTS} failed)?(?:, )?"
             rf"(?:(?P<waited>[\d,]+) waited(?: up to (?P<wait>{TIME}))?)?\))?",
-            "usual": "(?:other )?(?P<noun>failures|refusals|stale reads) as usual",
+            "usual": "(?:other )?(?P<noun>failures|refusals|stale reads) as without faults",
             "few_stale": r"(?P<count>\d+) of (?P<total>[\d,]+) (?P<who>reads.*) stale",
             "share": rf"{SHARE} (?P<who>.*?) {VERB}{LASTING} "
             rf"\({COUNTS}(?:, and (?P<others>[\d,]+) at other times)?\){REASON}",
@@ -203,11 +204,11 @@ class Cell:
             rf"up to (?P<longest>{TIME})",
             "slow": rf"(?:{FOR}, )?{SHARE} (?P<who>.*) take (?P<median>{TIMES})"
             rf"(?: \(up to (?P<longest>{TIME})\))?{TO_END}",
-            "median": rf"(?P<who>\D*) take (?P<median>{TIME}){LASTING}",
+            "median": rf"(?P<who>\D*(?= take )|latency(?: in \D*)?)(?: take)? (?P<median>{TIME}){LASTING}",
             "medians": rf"(?P<who>\D*): (?P<regions>[\w-]+ {TIME}(?:, [\w-]+ {TIME})+){LASTING}",
-            "rate": rf"(?P<rate>{NUMBER}) answers/s(?P<who> to \w+)?{LASTING}",
+            "rate": rf"(?P<rate>{NUMBER}) responses/s(?P<who> to \w+)?{LASTING}",
             "no_requests": "no requests",
-            "no_harm": "no harm|answers as usual",
+            "no_harm": "no impact|responses as without faults",
             "lack": rf"no .* for (?P<length>{TIME})(?: in all)?(?:, to the end)?",
         }
         for form, pattern in forms.items():
@@ -242,6 +243,7 @@ class Cell:
             assert_range(lengths_ns, words["lengths"], "a length")
         most_gaps = max(len({piece.gap for piece in own}) for own in by_group)
         assert (most_gaps > 1) == bool(words["several"]) == bool(words["longest"]), f"there are {most_gaps} outages"
+        assert bool(words["plural"]) == bool(words["several"]), f"there are {most_gaps} outages"
         if words["longest"]:
             assert_rounds(max(piece.so_far_ns for piece in pieces), words["longest"], "the longest")
         elif words["more"]:
@@ -461,7 +463,7 @@ class Cell:
         groups = {users for users in self.truth.groups if tuple(users.split()[1:]) in calls}
         usual = [request for request in self.truth.usual if request.counted_ns >= self.truth.begin_ns]
         if not any(request.slot == slot for request in usual):
-            yield f"{rest.total()} {slot} requests as usual, though none is usual"
+            yield f"{rest.total()} {slot} requests as without faults, though none is usual"
         elif of(groups, usual):
             times = [of(groups, usual)]
             at_same_time = during(self.spans, times[0])  # of a calm run, which is usual too

@@ -25,9 +25,9 @@ from support.laws.period_sql import LOAD, MS, TOGETHER_NS, nearest_rank, overlap
 HEALED = "after the heal, "
 SAME_LATENCIES = "these latencies stay after the heal"
 SAME_TO_END = f"{SAME_LATENCIES}, to the end"
-UNSAID = "stale reads as usual"  # a cell may leave that out, but only if it is true
+UNSAID = "stale reads as without faults"  # a cell may leave that out, but only if it is true
 OF_FAILURES = re.compile(r"^no |^error: |\b(fail|failed|failures|refused|refusals)\b")
-LATENCIES = re.compile(rf"\D* take {TIME}(?: for {TIME})?|\D*: [\w-]+ {TIME}.*")
+LATENCIES = re.compile(rf"(?:\D* take|latency(?: in \D*)?) {TIME}(?: for {TIME})?|\D*: [\w-]+ {TIME}.*")
 CAPTIONS = {
     "down": rf"(?P<who>.*?) ?down (?P<length>{TIMES})",
     "count": r"(?P<count>[\d,]+)(?: more)? (?P<verb>failed|refused|stale|slow)",
@@ -79,7 +79,7 @@ class ScenarioCell:
     def untrue_phrases(self):
         after_heal = [phrase.removeprefix(HEALED) for phrase in self.phrases if phrase.startswith(HEALED)]
         others = [phrase for phrase in self.phrases if "after the heal" not in phrase]
-        for gap in [phrase for phrase in after_heal if phrase.startswith("no answers")]:
+        for gap in [phrase for phrase in after_heal if phrase.startswith("outage")]:
             after_heal.remove(gap)
             others.append(gap)
             groups = named(gap.split(" for ")[0], self.failures.truth.groups)
@@ -117,7 +117,7 @@ class ScenarioCell:
                 yield f"the caption `{caption}`: {str(error).splitlines()[0]}"
         unserved = sum(request.slot in Failures.slots for request in self.failures.requests)
         is_counted = any(re.match(f"{unserved:,} (failed|refused)", caption) for caption in captions) and not total
-        has_usual = any(re.search("(failures|refusals) as usual", phrase) for phrase in self.phrases)
+        has_usual = any(re.search("(failures|refusals) as without faults", phrase) for phrase in self.phrases)
         if captions and not is_counted and not (total == unserved or (has_usual and total < unserved)):
             yield f"{captions} have ({total}), and {unserved} failed or were refused"
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from support.laws.period_phrases import named
 
 TEXT = re.compile(r"\S+(?: \S+)*")  # two spaces end it
-ONE_LINE = re.compile(r"(.*?): ((?:no |not |only (?:in )?\d|[a-z ]*as usual|done |refused).*)")
+ONE_LINE = re.compile(r"(.*?): ((?:no |not |only (?:in )?\d|[a-z ]*as without faults|done |refused).*)")
 OUTCOMES = ("done", "refused", "not finished")  # of commands
 WRITES = "write put delete cas add append"  # the functions under the head `writes`
 WHOLE_RUNS = ("whole runs", "all scenarios")
@@ -81,7 +81,7 @@ def _block(title, lines, designs):
 
 
 def _are_words(text):
-    return bool(re.match("no |not |answers as usual|only |[a-z ]+ as usual", text))
+    return bool(re.match("no |not |responses as without faults|only |[a-z ]+ as without faults", text))
 
 
 def users_by_head(heads, everyone):

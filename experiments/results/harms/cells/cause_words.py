@@ -32,7 +32,7 @@ def cause_text(cause: Cause, plan: Plan | None = None) -> str:
             verb = "are" if len(cause.servers) > 1 else "is"
             return f"{servers} {verb} {cause.kind}"
         case "lost_messages":
-            return "loss; try transport: tcp"
+            return "packet loss; try transport: tcp"
         case "silent_server":
             retry = _retry_text(cause, plan) if cause.has_retry else "no retry"
             timeout = f" (timeout {duration_text(round(cause.timeout_ms * 1e6))}, {retry})" if cause.timeout_ms else ""

@@ -25,7 +25,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup]) -> str:
     if harm.is_total:
         waited = f"; {harm.waited:,} slow" if harm.waited >= FEW else ""
         counts = f"({harm.count:,} {harm.kind}{waited})" if harm.count else ""
-        return spaced("no answers", named.as_receivers, when, counts)
+        return spaced("outage", named.after_noun, when, counts)
     if harm.throughput_ops_s is not None:
         rates = f"{number_text(harm.throughput_ops_s)}/s instead of {number_text(harm.usual_throughput_ops_s or 0)}/s"
         return spaced(rates, named.after_noun, when)  # `53/s instead of 232/s for 2 s`
@@ -41,11 +41,11 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup]) -> str:
 
 
 def grave_text(harm: Harm) -> str:
-    """The phrase for a failed check, or for doubled or lost items: `2 messages doubled`."""
+    """The phrase for a failed check, or for doubled or lost items: `2 messages duplicated`."""
     if harm.kind == "check":
         return _check_text(harm)
     if harm.kind == "doubled":
-        return f"{counted(harm.count, harm.item)} doubled"
+        return f"{counted(harm.count, harm.item)} duplicated"
     return _loss_text(harm)
 
 

@@ -1,4 +1,4 @@
-"""A *statement* is one thing that a cell of a table says, such as `no answers for 2 s` or `n1 exits`."""
+"""A *statement* is one thing that a cell of a table says, such as `outage for 2 s` or `n1 exits`."""
 
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -13,10 +13,10 @@ Aspect: TypeAlias = (
         "exit",  # what befell a real server: `n1 exits`
         "unknown",  # `too few reads to tell`
         "untested",  # `not tested`
-        "fine",  # `no harm`
-        "usual",  # `stale reads as usual`
-        "waits",  # `answers take 2 ms`
-        "throughput",  # `96 answers/s`
+        "fine",  # `no impact`
+        "usual",  # `stale reads as without faults`
+        "waits",  # `latency 2 ms`
+        "throughput",  # `96 responses/s`
         "done",  # of an operator's command: `done after 0.5 s`
         "undone",  # of a command that was not done in time: `not finished`
     ]

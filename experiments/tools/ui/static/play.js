@@ -20,7 +20,7 @@ class MovesPanel {
         "div",
         { class: "move-line" },
         this.button("Next", "Next: the oldest message, or else the earliest timer (n)", [["next"]], { repeats: true }),
-        this.button("Deliver all", "Deliver all that is not held, and the answers to it (a)", [["settle"]], { repeats: true }),
+        this.button("Deliver all", "Deliver all that is not held, and the responses to it (a)", [["settle"]], { repeats: true }),
         html("span", { class: "aside", text: `keys: n, a, u · now ${stepTime(this.play.now)}` }),
       ),
       panelPart(`Messages under way: ${pending}`, this.list(messages, this.message), hint && html("p", { text: hint })),

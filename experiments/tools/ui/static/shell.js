@@ -1,6 +1,6 @@
 // What all pages of the UI add to the script of reports.
 
-const NO_SERVER = "The server does not answer. Start splitbrain ui again.";
+const NO_SERVER = "The server does not respond. Start splitbrain ui again.";
 
 /** Send a change to the server, and return its answer. Throws an error whose message is for the user. */
 async function postJson(path, body) {

@@ -65,7 +65,7 @@ def _reasons(listing: Listing, ranks: Ranking) -> Iterator[Child]:
     middle = median(row.value(ranks.metric) or 0 for row in ranks.ranked)
     yield (
         f"It passed {some(checks)}" if checks else "It has no checks",
-        "." if answered is None else f", and answered {value_text(best, ANSWERED)} of its operations.",
+        "." if answered is None else f", and responded to {value_text(best, ANSWERED)} of its operations.",
         f" It ties with {counted(len(tied), f'other {listing.kind}')}." if tied else None,
         f" The median of the {len(ranks.ranked):,} that count is {in_column(ranks.metric, middle)}."
         if len(ranks.ranked) > 2
@@ -87,7 +87,7 @@ def _over_seeds(best: Row, metric: str) -> Iterator[Child]:
         has_answered = metric != ANSWERED and seeds.value(ANSWERED) is not None
         yield (
             f"The median (range) of its {count:,} seeds is {value_text(seeds, metric)}",
-            f", and they answered {value_text(seeds, ANSWERED)}. " if has_answered else ". ",
+            f", and they responded to {value_text(seeds, ANSWERED)}. " if has_answered else ". ",
             h("a", "Rank by medians", href=changed_address(by="variant", page=""), data_view=True),
         )
 
@@ -101,7 +101,7 @@ def _against(best: Row, rival: Row, metric: str) -> Child:
     compared = [] if metric in usual else [metric, *usual]
     comparison = address("/compare", pick=sides, baseline=rows_named(sides)[0].name, y=metric, metric=compared)
     return (
-        f"The next that counts with other settings{f' ({changes})' if changes else ''} is ",
+        f"The next best with other settings{f' ({changes})' if changes else ''} is ",
         _link(rival),
         f" with {value_text(rival, metric)}. ",
         h("a", "Is the difference more than noise?", href=comparison),

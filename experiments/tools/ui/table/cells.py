@@ -26,7 +26,7 @@ from splitbrain.experiments.views.report.markup import Child, Markup, h
 STAR = "★ marks the best value among the rows without a remark on their result."
 ABOUT = {
     "run": "",
-    "group": "A group is the runs of one command. Its outcome says how its designs compare, and their worst harm. "
+    "group": "A group is the runs of one command. Its outcome shows how its designs compare, and the worst impact. "
     "Values are ranges over its runs. ",
 }
 

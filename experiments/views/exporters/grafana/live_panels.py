@@ -13,7 +13,7 @@ from splitbrain.experiments.views.exporters.grafana.promql import RUN, last, quo
 MAX_NAMED = 12  # metrics that the file names; the panels then fill two rows
 _UNITS = {"share": "percentunit", "ms": "ms", "s": "s", "bytes": "decbytes", "ops/s": "ops"}
 _VERDICTS = (State(1, "ok", "green"), State(0, "NOT OK", "red"), State(-1, "none yet", "text"))
-_OF_ONE_RUN = "Expectations between variants, and claims, are judged when the finished group is pushed."
+_OF_ONE_RUN = "Expectations between variants, and claims, are evaluated when the finished group is pushed."
 _ESTIMATED = "Until a run's results arrive, this is estimated from its counters, which include the warm-up."
 
 
@@ -32,7 +32,7 @@ _ESTIMATES = {
 def live_panels(plans: Sequence[Plan]) -> list[Panel]:
     """The results of these plans' runs. Those that counters can't estimate appear when a run ends."""
     so_far = Query(f"{_total('splitbrain_run_ok')} or -1 * {_total('splitbrain_run_info')}", "{{run}}")
-    verdict = Panel("verdict of each run", "short", (so_far,), kind="stat", states=_VERDICTS, description=_OF_ONE_RUN)
+    verdict = Panel("result of each run", "short", (so_far,), kind="stat", states=_VERDICTS, description=_OF_ONE_RUN)
     named = dict.fromkeys((*named_metrics(plans), *(name for plan in plans for name in plan.metrics)))
     return [verdict, *(_metric(name, plans) for name in dict.fromkeys((*_ESTIMATES, *list(named)[:MAX_NAMED])))]
 

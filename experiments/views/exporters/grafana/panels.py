@@ -123,7 +123,7 @@ def _timeline(gauge: Panel, *states: State) -> Panel:
 
 
 _USERS = "{{run}} {{workload}} {{op}} {{region}}"
-_AS_IN_STRIPS = "The share of each group of users' requests, by the time at which they were due, as in the strips."
+_AS_IN_STRIPS = "The fraction of each client group's requests, by their scheduled time, as in the timelines."
 _UNTIL_THE_END = "Until a run has ended, and if it is only scraped, requests count when they end."
 _NOT_LIVE = "Known only when a run has ended, and never scraped: use --remote-write."
 
@@ -151,10 +151,10 @@ _CPU_SHARE = (
 PANELS: tuple[Panel, ...] = (
     _graph("Throughput by outcome", "ops", _OPERATIONS, (_rate(f"{_OPERATIONS}_total", "outcome"), "{{outcome}}")),
     _graph("Latency", "s", "splitbrain_operation_latency_seconds", *map(_quantile, ("0.50", "0.90", "0.99"))),
-    _live_class("Failed requests", "failed", "No answer, or an error. A closed loop that waits has a gap."),
-    _live_class("Refused requests", "refused", "A service answered with a refusal."),
-    _final_class("Stale reads", "stale", "The answer lacked an acknowledged write."),
-    _final_class("Slow requests", "slow", "The answer was late, or part of a slowdown."),
+    _live_class("Failed requests", "failed", "No response, or an error. The line has a gap while a closed loop waits."),
+    _live_class("Refused requests", "refused", "A service responded with a refusal."),
+    _final_class("Stale reads", "stale", "The response lacked an acknowledged write."),
+    _final_class("Slow requests", "slow", "The response was late, or part of a slowdown."),
     _graph(
         "Availability by region",
         "percentunit",
@@ -181,7 +181,7 @@ PANELS: tuple[Panel, ...] = (
         (f"histogram_quantile(0.99, {_rate(f'{_REQUEST_LATENCY}_bucket', 'service, le')})", "{{service}}"),
         shown=_has_services,
     ),
-    _gauge("Faults at work", "splitbrain_faults_active", "{{fault}}", shown=_has_chaos),
+    _gauge("Active faults", "splitbrain_faults_active", "{{fault}}", shown=_has_chaos),
     _timeline(_node_gauge("Nodes", "splitbrain_node_up"), State(1, "up", "green"), State(0, "down", "red")),
     _timeline(
         _node_gauge("Leaders", "splitbrain_node_role", shown=_emits(RoleChanged), labels=f'{NODE}, role="leader"'),
@@ -209,7 +209,7 @@ PANELS: tuple[Panel, ...] = (
     _gauge(f"Terms by group ({_FIRST_GROUPS})", "splitbrain_group_term", _GROUP, shown=_emits(RoleInGroup)),
     _gauge(f"Commit index by group ({_FIRST_GROUPS})", "splitbrain_group_commit_index", _GROUP, shown=_emits(InGroup)),
     _graph(
-        "Share of the modelled CPU's time",
+        "Utilization of the modelled CPU",
         "percentunit",
         "splitbrain_node_cpu_busy_seconds",
         (_CPU_SHARE, "{{node}}"),

@@ -220,23 +220,23 @@ class Grafana:
         except GrafanaServerError as error:
             raise GrafanaError(f"{self.url} failed: status {error.status_code}: {_short(error.response)}") from error
         except requests.exceptions.Timeout as error:
-            raise GrafanaError(f"{self.url} did not answer within {self._timeout_s:g} s") from error
+            raise GrafanaError(f"{self.url} did not respond within {self._timeout_s:g} s") from error
         except requests.exceptions.SSLError as error:
             raise GrafanaError(
                 f"no TLS connection to {self.url}: {_reason(error).partition(' (_ssl')[0]}; to trust a private "
                 "certificate, set REQUESTS_CA_BUNDLE to its file or to that of its authority"
             ) from error
         except requests.exceptions.ConnectionError as error:
-            raise GrafanaError(f"no server answers at {self.url}: {_reason(error)}") from error
+            raise GrafanaError(f"no server responds at {self.url}: {_reason(error)}") from error
         except (requests.exceptions.JSONDecodeError, TypeError) as error:  # the library fails on a list or a string
             raise GrafanaError(
-                f"{self.url} answers, but not in JSON: is it a Grafana server, and is its path right?"
+                f"{self.url} responds, but not in JSON: is it a Grafana server, and is its path right?"
             ) from error
         except requests.exceptions.TooManyRedirects as error:
             target = error.response.headers.get("Location", "") if error.response is not None else ""
             raise GrafanaError(
-                f"{self.url} redirects to {urljoin(self.url, target) or 'another address'}: give --url as it is there, "
-                "without /api and what follows; a page to log in means that a proxy stands in front"
+                f"{self.url} redirects to {urljoin(self.url, target) or 'another address'}: use that as --url, "
+                "without /api and what follows; a login page means that a proxy is in front of Grafana"
             ) from error
         except OSError as error:  # any other of requests, or a REQUESTS_CA_BUNDLE that does not exist
             raise GrafanaError(f"{self.url} can't be reached: {_short(error)}") from error
@@ -255,12 +255,12 @@ class Grafana:
 
     def _list(self, answer: Any, what: str) -> list[Fields]:
         if not isinstance(answer, list) or not all(isinstance(item, dict) for item in answer):
-            raise GrafanaError(f"{self.url} answered no list of {what}: {_short(answer)}")
+            raise GrafanaError(f"{self.url} returned no list of {what}: {_short(answer)}")
         return answer
 
     def _fields(self, answer: Any, what: str) -> Fields:
         if not isinstance(answer, dict):
-            raise GrafanaError(f"{self.url} answered no {what}: {_short(answer)}")
+            raise GrafanaError(f"{self.url} returned no {what}: {_short(answer)}")
         return answer
 
 

@@ -293,7 +293,7 @@ class SpaceTime {
     let text = `${formatNumber(shown.length, 9)} message${shown.length === 1 ? "" : "s"} in ${formatDuration(to - from)}, ${formatNumber(lost, 9)} lost.`;
     if (nodes < all) text += ` Between ${nodes} of ${all} nodes.`;
     if (many) text += " Too many to draw each: columns show how many each node sends. Zoom in for arrows.";
-    if (missing) text += " This page holds the messages around anomalies and faults; here some are missing.";
+    if (missing) text += " This report holds the messages around anomalies and faults; here some are missing.";
     this.parts.said.textContent = text;
     this.root.dataset.messages = many ? "" : String(shown.length);
     this.list();

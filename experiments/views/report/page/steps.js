@@ -164,7 +164,7 @@ class StepDebugger {
   * filterChoices() {
     const [name, argument] = this.filter.split(":"), isOfStep = name === "past" || name === "chain";
     yield ["all", "All steps"];
-    if (this.outline.failed.some((check) => check.story.length)) yield ["story", "Story of the violation"];
+    if (this.outline.failed.some((check) => check.story.length)) yield ["story", "Trace of the violation"];
     for (const step of new Set([isOfStep ? Number(argument) : this.step, this.step])) {
       yield [`chain:${step}`, `Direct causes of ${step}`];
       yield [`past:${step}`, `All causes of ${step}`];

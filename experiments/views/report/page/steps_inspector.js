@@ -123,7 +123,7 @@ class StepInspector {
     const ends = (from, to) => (from === node ? `to ${outline.name(to)}` : `from ${outline.name(from)}`);
     return [
       this.fields(node, fields, changes),
-      panelPart("Timers", keyedList(timers.map(([name, due]) => [name, `due at ${stepTime(due)}`]))),
+      panelPart("Timers", keyedList(timers.map(([name, due]) => [name, `scheduled for ${stepTime(due)}`]))),
       panelPart("Last messages", keyedList(messages.map(([from, to, label]) => [ends(from, to), messageLabel(label)]))),
       panelPart("Standard error", stderr.length && html("pre", { text: stderr.join("\n") })),
     ];

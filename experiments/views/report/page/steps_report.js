@@ -22,10 +22,10 @@ function embeddedSource({ outline, steps, states, pool }) {
   const remedy = "splitbrain ui shows all.";
   const view = new StepDebugger(root, {
     onMove: () => noteInAddress({ step: view.step, show: view.filter === "all" ? "" : view.filter }),
-    onMissing: (step) => view.warn(`This page lacks step ${step}; ${remedy}`),
+    onMissing: (step) => view.warn(`This report lacks step ${step}; ${remedy}`),
   });
   if (outline.all.length < outline.total) {
-    outline.notes.push(`This page holds ${outline.all.length} of ${outline.total} steps; ${remedy}`);
+    outline.notes.push(`This report holds ${outline.all.length} of ${outline.total} steps; ${remedy}`);
   }
   root.addEventListener("keydown", (event) => view.onKey(event));
   followAddress(root, () => {

@@ -6,7 +6,7 @@ const SERIES = [
   { name: "p999", label: "p99.9", stroke: "var(--series-3)", dash: "2 3" },
 ];
 
-const ms = (value) => (value === null || value === undefined ? "–" : value === Infinity ? "no answer" : formatDuration(value * 1e6));
+const ms = (value) => (value === null || value === undefined ? "–" : value === Infinity ? "no response" : formatDuration(value * 1e6));
 
 function faultTrack(host, run) {
   const rows = [];
@@ -167,7 +167,7 @@ function throughputChart(host, run) {
 
 function availabilityChart(host, run) {
   new Panel(host, run, {
-    label: "The share of requests that were harmed, over time", axis: true,
+    label: "The percentage of requests that were affected, over time", axis: true,
     height: (panel) => run.users.length * (panel.narrow ? 50 : 38),
     draw(panel) {
       const { level } = levelOf(run), row = panel.narrow ? 50 : 38, over = panel.narrow ? 18 : 4;
@@ -184,7 +184,7 @@ function availabilityChart(host, run) {
     tip(ns) {
       const { level } = levelOf(run), bin = binAt(level, ns);
       if (bin < 0) return [];
-      return run.users.map((users, index) => [users, level.harmed[index][bin] === null ? "no requests" : `${formatNumber(level.harmed[index][bin] * 100, 4)}% harmed`]);
+      return run.users.map((users, index) => [users, level.harmed[index][bin] === null ? "no requests" : `${formatNumber(level.harmed[index][bin] * 100, 4)}% affected`]);
     },
   });
 }

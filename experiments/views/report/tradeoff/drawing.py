@@ -29,7 +29,7 @@ from splitbrain.experiments.views.report.tradeoff.scale import Scale, scale_of
 TICK_LABEL_PX = 64  # left of the plotted area
 UNLABELLED = "Some marks have no room for a label; point at a mark for its name."
 BELOW_PX = 40  # for the labels and the title of the horizontal axis
-NO_ANSWER = "no answer"
+NO_ANSWER = "no response"
 LIMIT_COLOUR = "#b0421e"
 
 
@@ -89,7 +89,7 @@ def explanation(chart: TradeOff) -> str:
     if any(reading.seeds.runs > 1 for reading in chart.readings):
         text += " It lies at the median over the seeds, and its bars are their range."
     if any(measure.limits for measure in chart.measures):
-        text += " Dashed lines are limits, and the side that misses is shaded."
+        text += " Dashed lines are limits, and the area that misses a limit is shaded."
     return text
 
 

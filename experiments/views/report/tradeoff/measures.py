@@ -135,7 +135,7 @@ def _measure(designs: Designs, metric: str, lines: Sequence[Expectation]) -> Mea
         readings.append(_worst_reading(judged_runs, metric, line, is_low_worse=is_low_worse))
     title = with_margin(title_of(metric), metric, (plan for runs in designs.values() for plan, _ in runs))
     if line and line.references[0].of_answers:
-        title += " of the answers"
+        title += " of answered requests"
     if line and line.scenarios:
         title += f" under {', '.join(line.scenarios)}"
     return Measure(metric, title, readings, limits)
