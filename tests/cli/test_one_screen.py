@@ -251,7 +251,6 @@ def test_the_availability_of_a_closed_loop_is_its_time_served(tmp_path, workload
         "chaos: [{at: 2s, pause: {nodes: n1}, for: 2s}]\n",
     )
     assert re.search(r"^availability +50%$", out, re.MULTILINE), out
-    assert "availability" not in out
 
 
 def test_full_prints_what_show_prints(tmp_path):

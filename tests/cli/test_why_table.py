@@ -98,7 +98,7 @@ def test_a_step_that_then_hits_another_server_is_named(tmp_path):
         ("chaos: [{at: 2s, for: 500ms, kill: n1}, {at: 4s, for: 1s, kill: n2}]", False),
         ("chaos: [{at: 2s, for: 2s, delay: {nodes: n2, time: 1us}}, {at: 3s, for: 1s, slow_fsync: n3}]", False),
     ],
-    ids=["in force", "amid its harm", "apart", "no impact"],
+    ids=["in force", "amid its harm", "apart", "no harm"],
 )
 def test_run_names_why_if_steps_overlap_and_somebody_was_harmed(chaos, is_named, tmp_path):
     assert ("splitbrain why" in said(tmp_path, "run", write(tmp_path, RAFT + chaos)).out) == is_named

@@ -81,19 +81,14 @@ def test_harms_and_strips_have_what_the_cells_state_on_more_files(first, store):
 
 def test_each_harmed_request_is_in_one_cell(store):
     assert judged(counted, range(8), store) >= {"failed", "stale", "lost"}
-    assert judged(counted, range(9), store, draw=draw_further_file) >= {
-        "refused",
-        "total",
-        "start",
-        "as without faults",
-    }
+    assert judged(counted, range(9), store, draw=draw_further_file) >= {"refused", "total", "start", "as usual"}
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("first", range(0, ALL, 11))
 def test_each_harmed_request_is_in_one_cell_on_more_files(first, store):
     assert judged(counted, range(first, first + 11), store) >= {"failed"}
-    assert judged(counted, range(first, first + 11), store, draw=draw_further_file) >= {"refused", "as without faults"}
+    assert judged(counted, range(first, first + 11), store, draw=draw_further_file) >= {"refused", "as usual"}
 
 
 @pytest.mark.parametrize("first", [0, *(pytest.param(first, marks=pytest.mark.long) for first in range(7, 105, 7))])

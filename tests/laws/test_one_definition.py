@@ -27,8 +27,6 @@ HARMS = ("failed", "refused_share", "no_answers_ms", "stale_reads_share", *LOSSE
 ROW_TITLES = {  # on the screen of one or two designs
     "availability": "availability",
     "availability, with refusals": "availability",
-    "availability": "availability",
-    "availability, with refusals": "availability",
     "throughput": "throughput_ops_s",
     "latency p50": "latency_p50_ms",
     "latency p99": "latency_p99_ms",

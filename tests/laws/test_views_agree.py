@@ -47,7 +47,7 @@ LATENCIES = """
     SELECT function, quantile_disc((return_ns - intended_ns) / 1e6, $share), count(*) FROM read_parquet($history)
     WHERE answered AND intended_ns >= 1e9 AND intended_ns < 6e9 GROUP BY function
 """
-NUMBERS = re.compile('<th scope="row">(?:availability|availability)')  # their rows follow the periods of two designs
+NUMBERS = re.compile('<th scope="row">availability')  # their rows follow the periods of two designs
 
 
 @st.composite

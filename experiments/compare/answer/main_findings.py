@@ -1,6 +1,6 @@
 """Chooses the findings that a sentence states, out of the many that say much the same.
 
-A sentence has up to two halves: `it has a median latency of 1.4 ms, not 360 ms; but it loses 7 writes, not 0`. Each half has at most
+A sentence has up to two halves: `it completes 90/s, not 48/s; but it loses 7 writes, not 0`. Each half has at most
 one clause on a *subject*, such as availability, speed, or the checks.
 """
 

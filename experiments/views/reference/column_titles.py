@@ -1,4 +1,4 @@
-"""Looks up what a user copied from the head of a table, such as `no answers` or `check linearizable`."""
+"""Looks up what a user copied from the head of a table, such as `total outage` or `check linearizable`."""
 
 import re
 
@@ -14,9 +14,9 @@ COMPOSED_TITLES = {
     r"fails .+": ("fails",),
     r"expect(ation)? .+": ("expectations",),
     r"leader of .+": ("leader",),
-    r".+s (lost|overwritten|doubled)": (r"\1",),
+    r".+s (lost|overwritten|doubled|duplicated)": (r"\1",),
     r".+s that (some servers lack|came back)": (r"\1",),
-    r"their (wait|delay)": ("their wait",),
+    r"their delay": ("their latency",),
     r"([\w.]+)/([\w./]+)": (r"\1", r"\2"),  # the settings whose values name the rows
     r"not tested or not done": ("not tested", "not done"),
 }
@@ -24,7 +24,7 @@ COMPOSED_TITLES = {
 
 
 def find(title: str) -> list[Term]:
-    """The glossary's entries and the columns with this title. A value of outages is followed by how they all differ."""
+    """The glossary's entries and the columns with this title. A metric of outages is followed by how these differ."""
     entries = _entries(title.strip())
     if any(entry.name in OUTAGE_NAMES for entry in entries):
         entries.append(Term("term", "outages", OUTAGES.partition("\n")[0], OUTAGES))

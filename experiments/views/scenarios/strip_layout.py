@@ -143,7 +143,7 @@ def _cell_entry(cell: HarmCell, marks: str, notes: Footnotes) -> _Entry:
 
 
 def _caption_text(cell: HarmCell, notes: Footnotes) -> str:
-    """A cell's captions with its count of failures, and their cause as a footnote. Or else `no impact`, `as without faults`."""
+    """A cell's captions with its count of failures, and their cause as a footnote. Or else words like `no impact`."""
     captions, unserved, cause, without_captions = cell.in_short
     if not captions:
         return without_captions or next(

@@ -83,7 +83,7 @@ class HarmCell(NamedTuple):
 
     @property
     def gravity(self) -> tuple[float, ...]:
-        """A key that sorts the worst of some places last. Among equals, one that says more than `no impact` is worse."""
+        """A key that sorts the worst of some places last. Among equals, saying more than `no impact` is worse."""
         return (*self.design_cell.gravity, not self.is_fine) if self.design_cell else ()
 
 

@@ -111,7 +111,7 @@ class Worker:
 
 
 @pytest.mark.ray
-@pytest.mark.skipif(not ray.__version__.startswith(lean_start.TESTED_RAY), reason="this Ray starts as without faults")
+@pytest.mark.skipif(not ray.__version__.startswith(lean_start.TESTED_RAY), reason="this Ray starts as usual")
 def test_workers_are_forks_that_draw_ids_of_their_own_and_want_a_token_as_the_driver_does(ray_session):
     """With equal ids two workers that start together kill each other."""
     ray.cloudpickle.register_pickle_by_value(sys.modules[__name__])

@@ -1,4 +1,4 @@
-"""Two sides with only closed loops call their availability the time served."""
+"""The row of the availability of two sides with closed loops, which is a share of their time."""
 
 import pytest
 from support.stores.compared_runs import stored

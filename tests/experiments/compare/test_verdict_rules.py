@@ -181,8 +181,9 @@ def test_a_sentence_quotes_the_users_with_the_largest_change_in_each_direction()
     part = with_users(section(MEDIAN, 1, 1)._replace(rows=tuple(rows)))
     text, *_ = sentences([verdict(*findings_on_users(part, "b"))])
     assert text == (
-        "new is a trade-off against old: it has a median latency of 90 ms for reads from sa, not 200 ms, over the whole run; "
-        "but it has a median latency of 80 ms for reads from eu, not 1 ms, over the whole run (other users are affected too)."
+        "new is a trade-off against old: it has a median latency of 90 ms for reads from sa, not 200 ms, "
+        "over the whole run; but it has a median latency of 80 ms for reads from eu, not 1 ms, over the whole run "
+        "(other users are affected too)."
     )
 
 

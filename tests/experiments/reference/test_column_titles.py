@@ -119,7 +119,7 @@ def test_each_form_of_a_metrics_title_gives_the_metric(name):
     ("title", "name"),
     [
         ("total outage", "no_answers_ms"),
-        ("percentage on time", "share-served"),
+        ("on time", "percentage-on-time"),
         ("election timeout", "election_timeout"),
     ],
 )

@@ -68,7 +68,7 @@ def unlike_rates(run, counted, cells):
         yield f"the harms have the rates {in_harms}, and the cells {rates}"
     for rate in rates if counted.has_usual else ():
         if rate.ops_s < 0.8 * run.impact.usual_throughputs_ops_s.get(rate.workload, 0) and rate.ops_s not in in_harms:
-            yield f"{rate} is no impact"
+            yield f"{rate} is no harm"
 
 
 def unlike_outages(run, counted, cells):
@@ -85,7 +85,7 @@ def unlike_outages(run, counted, cells):
         stated_ms = sum(piece.stated_ns for piece in pieces if piece.group == group) / 1e6
         excess_ms = sum(harm.length_ms for harm in of_group) - stated_ms
         if not -1e-3 <= excess_ms <= 2 * SLIVER_MS * sum(harm.bursts for harm in of_group):
-            yield f"{group} has outage for {stated_ms} ms in its cells, and the harms {of_group}"
+            yield f"{group} has no answers for {stated_ms} ms in its cells, and the harms {of_group}"
 
 
 def unlike_metrics(run, counted):

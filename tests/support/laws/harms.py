@@ -33,7 +33,7 @@ def counted(seed, store, draw=draw_faulty_file):
     problems = [*miscounted(run), *(miscounted(run.calm) if run.calm else ()), *misprinted(run), *unproven(run)]
     require(not problems, "\n".join(problems), run.file)
     impact = run.impact
-    cases = {"start": impact.start_harms, "as without faults": impact.as_usual, "lost": lost(run)}
+    cases = {"start": impact.start_harms, "as usual": impact.as_usual, "lost": lost(run)}
     cases["total"] = any(harm.is_total for harm in impact.harms)
     return {slot for slot, *_ in harmed_requests(run)} | {case for case, occurs in cases.items() if occurs}
 
