@@ -163,7 +163,7 @@ class TestMarks:
 
     @pytest.mark.parametrize("tag", ["", "-x", "@last", "a b", "a/b", "../x", "deadbeef", "g0000000f", "x" * 65, "ä"])
     def test_what_could_be_something_else_is_no_tag(self, store: Path, tag: str) -> None:
-        assert "is no tag" in refused(splitbrain("tag", "--store", store, "--", "@last", tag))
+        assert "is not a valid tag" in refused(splitbrain("tag", "--store", store, "--", "@last", tag))
 
     def test_a_note_has_an_end(self, store: Path) -> None:
         assert "10,000 are allowed" in refused(splitbrain("note", "@last", "x" * 10_001, store=store))

@@ -8,7 +8,7 @@ from support.stores.made_store import make_run
 @pytest.mark.parametrize("name", ["outage", "raft-vs-dynamo"])
 def test_a_tag_cannot_take_the_name_of_an_experiment(tmp_path, name):
     make_run(tmp_path / "runs", 0, experiment="outage")
-    assert "is the name of an experiment" in refused(splitbrain("tag", "@last", "main", name, store=tmp_path / "runs"))
+    assert "it names an experiment" in refused(splitbrain("tag", "@last", "main", name, store=tmp_path / "runs"))
     assert splitbrain("tag", "--json", store=tmp_path / "runs").document == {"tags": {}}
 
 

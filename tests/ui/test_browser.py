@@ -102,7 +102,7 @@ def test_pages_follow_the_store(visit, swept, tmp_path):
         update(done=4)
         page.wait_for_selector("text=4 of at most 9 runs")
     page.route("**/activity", lambda route: route.abort())
-    page.wait_for_selector(".stale .toast:has-text('does not answer')")
+    page.wait_for_selector(".stale .toast:has-text('does not respond')")
 
 
 @pytest.mark.parametrize(("width", "scheme"), [(390, "dark"), pytest.param(1280, "light", marks=pytest.mark.long)])

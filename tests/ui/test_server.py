@@ -107,5 +107,5 @@ def test_the_command_prints_its_address_and_serves_until_a_signal(tmp_path, numb
 def test_a_tag_cannot_take_the_name_of_an_experiment(client_of, swept):
     first = entries(swept)[0]
     answer = client_of(swept).post("/api/tags", json={"rows": [first.run], "add": [first.experiment]})
-    assert "is the name of an experiment" in answer.text
+    assert "it names an experiment" in answer.text
     assert entries(swept)[0].tags == ()

@@ -38,8 +38,8 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
         unanswered = metrics.get(f"unanswered{metric.labels}")
         if metric.name.startswith("latency_") and unanswered and not metric.of_answers:
             or_unsent = ", or found no free client" if unsent else ""
-            operations = counted(round(unanswered), "operation")
-        yield f"this leaves out {operations} that got no response or an error{or_unsent}"
+            left_out = counted(round(unanswered), "operation")
+            yield f"this leaves out {left_out} that got no response or an error{or_unsent}"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:

@@ -134,7 +134,7 @@ SYNONYMS = {
     "95% interval of mean change": "95% interval",
     "published, for the file's inputs": "published",
 }
-"""The names that columns have in JSON and data frames, and other forms of titles, each with the title that is explained."""
+"""Names in JSON and data frames, and other forms of titles, each with the title that is explained."""
 
 OUTAGE_NAMES = ("outage", "no_answers_ms", "longest_outage_ms", "downtime_ms", "downtime")
 OUTAGES = """Three metrics measure outages, each for the client group that was affected most.

@@ -69,8 +69,8 @@ def test_a_note_counts_the_runs_on_too_small_a_machine():
 @pytest.mark.parametrize(
     ("too_small", "explains_change", "lines"),
     [
-        (True, True, ["the machine was overloaded for new; repeat that on an idle one"]),
-        (True, False, ["the machine was overloaded for new; repeat that on an idle one"]),
+        (True, True, ["the machine was overloaded for new; repeat those runs on an idle machine"]),
+        (True, False, ["the machine was overloaded for new; repeat those runs on an idle machine"]),
         (False, True, [DUE_TO_LAG]),
         (False, False, []),
     ],

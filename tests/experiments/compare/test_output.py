@@ -295,7 +295,7 @@ class TestCommand:
         assert [(side["name"], len(side["runs"])) for side in document["sides"]] == [("main", 4), ("@last-group", 4)]
         assert splitbrain("run", other, "--variant", "after", store=copy).code == 0
         refused = splitbrain("compare", "@last-group", "--baseline", "main", store=copy)
-        assert (refused.code, "no run to hold these against" in refused.err) == (2, True)
+        assert (refused.code, "no run to compare these with" in refused.err) == (2, True)
 
     @pytest.mark.parametrize(("metric", "code"), [("latency_p50_ms", 1), ("throughput_ops_s", 0)])
     def test_fail_on_worse_is_exit_code_1_where_something_shown_got_worse(

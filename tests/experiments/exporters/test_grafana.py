@@ -190,10 +190,10 @@ def test_a_server_behind_a_path_is_reached_and_its_dashboards_lie_below_it(store
     ("trouble", "said"),
     [
         ("forbidden", "the token may not write the folder"),
-        ("moved", "/grafana/api/health: give --url as it is there"),
+        ("moved", "/grafana/api/health: use that as --url"),
         ("old", "runs Grafana 8.5.27; splitbrain needs 9.0 or later"),
         ("html", "not in JSON: is it a Grafana server"),
-        ("list", "answered no health"),
+        ("list", "returned no health"),
         ("failing", "failed: status 502"),
         ("no-grafana", "is it a Grafana server, and is its path right?"),
     ],
@@ -281,7 +281,7 @@ def test_a_date_to_retry_after_counts_by_the_servers_clock(after: str, wait_s: f
 
 
 def test_a_slow_server_is_given_up_on() -> None:
-    with serving(FakeGrafana("slow")) as url, pytest.raises(GrafanaError, match=r"did not answer within 0\.2 s"):
+    with serving(FakeGrafana("slow")) as url, pytest.raises(GrafanaError, match=r"did not respond within 0\.2 s"):
         Grafana(url, TOKEN, timeout_s=0.2).version()
 
 

@@ -30,13 +30,12 @@ def test_a_period_without_harm_takes_one_line():
 
 
 def test_two_designs_stand_side_by_side():
-    assert lines(two_designs(), 80)[:7] == [
+    assert lines(two_designs(), 80)[:6] == [
         "  a                                       b",
         "0-5 s: without a fault",
-        "  latency 4 ms                       latency 4 ms",
+        "  latency 4 ms                            latency 4 ms",
         "5-10 s: cut",
-        "  outage in eu for all 5 s            all reads stale for 5 s (250)",
-        "   (250 failed)",
+        "  outage in eu for all 5 s (250 failed)   all reads stale for 5 s (250)",
         "10-20 s: healed: no impact",
     ]
 
@@ -52,7 +51,7 @@ def test_on_a_narrow_screen_they_stand_one_below_the_other():
 
 def test_a_long_cell_that_both_designs_have_is_written_once():
     hits = [failed(5, 10, who="eu")]
-    assert "  both: outage in eu for all 5 s (250 failed)" in lines(shown_of(made(CUT, hits), made(CUT, hits)), 80)
+    assert "  both: outage in eu for all 5 s (250 failed)" in lines(shown_of(made(CUT, hits), made(CUT, hits)), 76)
 
 
 def test_designs_without_harm_share_a_line_even_if_their_words_differ():

@@ -213,7 +213,7 @@ def test_a_run_that_is_killed_before_its_last_checksums_is_whole(last: Path) -> 
     (last / CHECKSUMS).write_bytes(checksums.Checksums(listed.identity, first).encoded())
     assert open_run(last).state == "complete"
     replace(last / SUMMARY, '"valid": true', '"valid": false')
-    with pytest.raises(DamagedRun, match="different verdicts"):
+    with pytest.raises(DamagedRun, match="different check results"):
         open_run(last)
     (last / SUMMARY).unlink()
     assert open_run(last).state == "cut off"
@@ -338,7 +338,7 @@ class TestWithoutChecksums:
             (PLAN, '"seed": 1', '"seed": 3', "plan.json has seed 3"),
             (PLAN, '"warm_up_ns"', '"warm_up_nr"', "the key 'warm_up_nr'"),
             (SUMMARY, '"ok": true', '"oj": true', "the key 'oj'"),
-            (SUMMARY, '"checked": 2', '"checked": 3', "different verdicts"),
+            (SUMMARY, '"checked": 2', '"checked": 3', "different check results"),
             (SUMMARY, '"operations": 21', '"operations": 20', "operations is 20"),
         ],
     )

@@ -155,7 +155,7 @@ def test_check_shows_the_stored_verdict_of_an_own_model_and_trust_judges_again(m
     no_loading()
     said = called("check", folder, "--json")
     assert (said.code, said.document["stored_verdicts"]) == (0, ["linearizable"])
-    assert "linearizable: the stored verdict" in called("check", folder).out
+    assert "linearizable: the stored result" in called("check", folder).out
 
 
 def test_no_checker_loads_the_model_of_a_run_that_is_not_trusted(made, tmp_path, no_loading):

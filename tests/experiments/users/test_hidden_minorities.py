@@ -34,4 +34,4 @@ def test_the_verdict_names_a_p99_that_moved_much_further_than_the_median(waits_m
 
 def test_the_verdict_says_that_a_p99_rose_even_if_each_window_has_few_requests():
     a, b = (table(shop=reads(waits_ms).where(QUARTER)) for waits_ms in (2, np.where(AFTER & (DUE_MS < 8_500), 700, 2)))
-    assert "a p99 of 700 ms, not 2 ms" in result(compared([a] * 8, [b] * 8))
+    assert "a p99 latency of 700 ms, not 2 ms" in result(compared([a] * 8, [b] * 8))
