@@ -98,7 +98,7 @@ def test_losses_are_explained_beside_chosen_metrics_only_if_they_are_among_them(
 @pytest.mark.parametrize(("titles", "listed"), [("bb", "b"), ("cbd", "c, b and d"), ("bcde", "b, c and 2 more")])
 def test_rows_that_lost_runs_to_the_filters_are_named_once_each(titles, listed):
     rows = [row("a"), *(row(title, filtered_out=1) for title in titles)]
-    line = f"the filters left out some runs of {listed}; the remaining runs may make a design look better"
+    line = f"the filters left out some runs of {listed}; the rest may make a design look better"
     assert notes(*rows) == [MEDIANS, line]
     assert filtered_line(rows[:1]) == ""
 

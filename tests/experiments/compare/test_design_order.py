@@ -84,7 +84,7 @@ def test_a_design_that_answers_clearly_fewer_ranks_below_the_other_in_both_direc
     assert order(table, "p99") == [4, 3, 5, 2, 1, 6]
     assert order(table, "-p99") == [3, 4, 2, 5, 1, 6]
     assert order(table, "available") == [1, 2, 5, 4, 3, 6]
-    assert sorted_table(table, ["p99"]).order_note.endswith("below it: 5, 2 and 1")
+    assert sorted_table(table, ["p99"]).order_note.endswith("ranks lower in latency: 5, 2 and 1")
 
 
 @pytest.mark.parametrize(("share", "shown"), [(0.7, [P99, "availability"]), (0.99, [P99])])

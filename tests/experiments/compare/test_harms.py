@@ -134,7 +134,9 @@ def test_a_difference_from_where_the_first_leader_fell_says_so(runs):
     }
     near, far = by_leader.pop("us-east-1"), by_leader.popitem()[1]
     comparison, _ = compared([Runs("near", [near]), Runs("far", [far])])
-    assert f"first leader was elected in {far.summary.first_leader} (near: us-east-1)" in verdict_sentences(comparison)[1]
+    assert (
+        f"first leader was elected in {far.summary.first_leader} (near: us-east-1)" in verdict_sentences(comparison)[1]
+    )
 
 
 def test_two_groups_show_only_the_designs_and_failures_that_differ(runs):

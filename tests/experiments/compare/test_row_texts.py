@@ -101,7 +101,7 @@ def test_a_figure_is_shown_if_each_of_its_numbers_is(figure, is_shown):
 def test_the_footnote_is_of_the_tested_metric_with_the_most_seeds(fields, basis):
     fewer = replace(ROW, pairs=3, seeds_a=3, seeds_b=3)
     untested = replace(ROW, pairs=9, seeds_a=9, seeds_b=9, p=None)
-    assert f"rest on {basis}" in words.footnote(comparison_of(fewer, replace(ROW, **fields), untested), "b")
+    assert f"based on {basis}" in words.footnote(comparison_of(fewer, replace(ROW, **fields), untested), "b")
 
 
 def test_hidden_metrics_are_counted_without_those_of_other_sides():

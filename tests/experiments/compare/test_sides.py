@@ -141,7 +141,7 @@ class TestGrouping:
             assert [side.name for side in grouped(runs, "variant")] == ["variant=old", "variant=new"]
 
     def test_more_sides_than_letters_are_refused(self) -> None:
-        with pytest.raises(BadRequest, match="703 sides"):
+        with pytest.raises(BadRequest, match="703 designs"):
             compare_sides([Runs(str(number), [stored()]) for number in range(703)])
 
 

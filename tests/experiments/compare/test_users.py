@@ -114,7 +114,9 @@ def test_every_view_says_who_lost_when_and_how_much():
 @pytest.mark.parametrize(("fabric", "outcome"), [("sim", "failed"), ("ray", "undecided")])
 def test_one_seed_states_a_large_change_only_if_equal_sides_would_agree(fabric, outcome):
     comparison = compared([table(0)], [table(0, [Harm("slow", 0, "read", None)])], fabric=fabric)
-    assert ("worse than old: it answers reads from r0 in" in result(comparison)) == (outcome == "failed")
+    assert ("worse than old: it has a median latency of 6 ms for reads from r0" in result(comparison)) == (
+        outcome == "failed"
+    )
     assert gate_of(comparison, "worse").outcome == outcome
 
 
