@@ -67,7 +67,7 @@ scenarios:
     served = next(row for row in table.more if row.title == "percentage on time, follower-disk")
     all_served, most_served = (cell.text for cell in served.cells)
     gain, losses = result(comparison).split("; but ")
-    assert gain.endswith(f"outage for {etcd}, not {paper} (leader-disk)")
+    assert gain.endswith(f"total outage of {etcd}, not {paper} (leader-disk)")
     assert (
         f"responds to {most_served} of requests on time, not {all_served}, over the whole run (follower-disk)" in losses
     )
@@ -86,7 +86,7 @@ check: [writes-kept]
 """)
     lost, _ = in_cells(r"(\d+) writes lost", table_of(comparison).checks)
     assert f"loses 0 writes, not {lost}," in result(comparison)
-    assert re.search(r"puts in 2.6 ms, not 1.6 ms, (just )?after clock_jump", result(comparison))
+    assert re.search(r"of 2.6 ms for puts, not 1.6 ms, (just )?after clock_jump", result(comparison))
 
 
 def test_one_schedule_is_the_same_for_clusters_of_two_sizes_and_failures_are_no_latency(compared):

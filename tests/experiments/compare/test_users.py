@@ -99,7 +99,7 @@ def test_every_view_says_who_lost_when_and_how_much():
     comparison = compared(tables(0), tables(0, [Harm("slow", 1, "write", 3)]))
     (row,) = (row for row in changed_cells(comparison) if row.window == "after crash (15 to 20 s)")
     assert row.b == pytest.approx(2 * row.a)
-    assert f"writes from r1 in 75 ms, not 38 ms, {row.window}" in result(comparison)  # of the answered ones
+    assert f"75 ms for writes from r1, not 38 ms, {row.window}" in result(comparison)  # of the answered ones
     out = Console(file=StringIO(), width=120)
     print_comparison(out, comparison)
     for view in (
