@@ -204,7 +204,7 @@ def _sandboxed(sql: str, scope: QueryScope, may_write: Path | None) -> Iterator[
     """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
     with duckdb.connect(config={"temp_directory": ""}) as connection:
         if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
-            raise QueryError(f"only a single SELECT is allowed: {sql.strip()[:80] or 'there is none'}")
+            raise QueryError(f"only one SELECT is allowed: {sql.strip()[:80] or 'there is none'}")
         try:
             _create_tables(connection, scope, sql, may_write)
             yield connection
