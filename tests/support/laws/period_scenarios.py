@@ -26,7 +26,7 @@ HEALED = "after the heal, "
 SAME_LATENCIES = "these latencies stay after the heal"
 SAME_TO_END = f"{SAME_LATENCIES}, to the end"
 UNSAID = "stale reads as without faults"  # a cell may leave that out, but only if it is true
-OF_FAILURES = re.compile(r"^no |^error: |\b(fail|failed|failures|refused|refusals)\b")
+OF_FAILURES = re.compile(r"^outage|^no |^error: |\b(fail|failed|failures|refused|refusals)\b")
 LATENCIES = re.compile(rf"(?:\D* take|latency(?: in \D*)?) {TIME}(?: for {TIME})?|\D*: [\w-]+ {TIME}.*")
 CAPTIONS = {
     "down": rf"(?P<who>.*?) ?down (?P<length>{TIMES})",
