@@ -84,7 +84,7 @@ def test_a_design_that_answers_clearly_fewer_ranks_below_the_other_in_both_direc
     assert order(table, "p99") == [4, 3, 5, 2, 1, 6]
     assert order(table, "-p99") == [3, 4, 2, 5, 1, 6]
     assert order(table, "available") == [1, 2, 5, 4, 3, 6]
-    assert sorted_table(table, ["p99"]).order_note.endswith("below it: 5, 2 and 1")
+    assert sorted_table(table, ["p99"]).order_note.endswith("ranks lower in latency: 5, 2 and 1")
 
 
 @pytest.mark.parametrize(("share", "shown"), [(0.7, [P99, "availability"]), (0.99, [P99])])
@@ -132,7 +132,7 @@ def test_the_column_that_a_table_is_sorted_by_comes_before_the_other_values():
     designs = [design(at, {"availability": 1 - at / 100, P99: 10 * at}) for at in (1, 2, 3)]
     table = table_of(*designs, metrics=["availability", P99])
     heads = next(line.plain for line in design_screen(sorted_table(table, ["p99"])).table_lines(80) if "p99" in line)
-    assert heads.index("p99") < heads.index("time served")
+    assert heads.index("p99") < heads.index("availability")
 
 
 def test_a_design_that_lost_runs_to_a_filter_says_so_beside_its_name_and_in_the_json():

@@ -60,7 +60,7 @@ def test_a_late_answer_is_better_than_none():
         replace(one, requests={group: own._replace(answered=own.sizes > 0) for group, own in one.requests.items()})
         for one in failing
     ]
-    assert "it answers 100% of requests" in result(compared(failing, late))
+    assert "it responds to 100% of requests" in result(compared(failing, late))
     assert fails(compared(late, failing))
 
 
@@ -92,14 +92,14 @@ def test_eight_seeds_find_waits_that_are_three_tenths_longer():
         return own._replace(ended_ns=own.due_ns + (own.ended_ns - own.due_ns) * 13 // 10)
 
     others = [replace(one, requests={group: slower(own) for group, own in one.requests.items()}) for one in tables(50)]
-    assert gate_of(compared(tables(0), others, first=50), "worse").reason.startswith("new answers ")
+    assert gate_of(compared(tables(0), others, first=50), "worse").reason.startswith("new has a median latency of ")
 
 
 def test_every_view_says_who_lost_when_and_how_much():
     comparison = compared(tables(0), tables(0, [Harm("slow", 1, "write", 3)]))
     (row,) = (row for row in changed_cells(comparison) if row.window == "after crash (15 to 20 s)")
     assert row.b == pytest.approx(2 * row.a)
-    assert f"writes from r1 in 75 ms, not 38 ms, {row.window}" in result(comparison)  # of the answered ones
+    assert f"75 ms for writes from r1, not 38 ms, {row.window}" in result(comparison)  # of the answered ones
     out = Console(file=StringIO(), width=120)
     print_comparison(out, comparison)
     for view in (
@@ -114,7 +114,9 @@ def test_every_view_says_who_lost_when_and_how_much():
 @pytest.mark.parametrize(("fabric", "outcome"), [("sim", "failed"), ("ray", "undecided")])
 def test_one_seed_states_a_large_change_only_if_equal_sides_would_agree(fabric, outcome):
     comparison = compared([table(0)], [table(0, [Harm("slow", 0, "read", None)])], fabric=fabric)
-    assert ("worse than old: it answers reads from r0 in" in result(comparison)) == (outcome == "failed")
+    assert ("worse than old: it has a median latency of 6 ms for reads from r0" in result(comparison)) == (
+        outcome == "failed"
+    )
     assert gate_of(comparison, "worse").outcome == outcome
 
 

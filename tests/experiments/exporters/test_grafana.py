@@ -190,10 +190,10 @@ def test_a_server_behind_a_path_is_reached_and_its_dashboards_lie_below_it(store
     ("trouble", "said"),
     [
         ("forbidden", "the token may not write the folder"),
-        ("moved", "/grafana/api/health: give --url as it is there"),
+        ("moved", "/grafana/api/health: use that as --url"),
         ("old", "runs Grafana 8.5.27; splitbrain needs 9.0 or later"),
         ("html", "not in JSON: is it a Grafana server"),
-        ("list", "answered no health"),
+        ("list", "returned no health"),
         ("failing", "failed: status 502"),
         ("no-grafana", "is it a Grafana server, and is its path right?"),
     ],
@@ -281,7 +281,7 @@ def test_a_date_to_retry_after_counts_by_the_servers_clock(after: str, wait_s: f
 
 
 def test_a_slow_server_is_given_up_on() -> None:
-    with serving(FakeGrafana("slow")) as url, pytest.raises(GrafanaError, match=r"did not answer within 0\.2 s"):
+    with serving(FakeGrafana("slow")) as url, pytest.raises(GrafanaError, match=r"did not respond within 0\.2 s"):
         Grafana(url, TOKEN, timeout_s=0.2).version()
 
 
@@ -289,7 +289,7 @@ def test_a_server_that_is_not_there_is_named(store: Path) -> None:
     with serving(FakeGrafana()) as url:
         pass
     told = splitbrain("grafana", "push", "@last", "--url", url, "--token", TOKEN, store=store)
-    assert (told.code, f"no server answers at {url}" in told.err) == (2, True), told.err
+    assert (told.code, f"no server responds at {url}" in told.err) == (2, True), told.err
 
 
 @pytest.mark.parametrize("url", ["localhost:3000", "ftp://host", "http://", "http://host:port", "http://me@host"])
@@ -303,7 +303,9 @@ def test_a_token_is_asked_for(store: Path, monkeypatch: pytest.MonkeyPatch) -> N
     told = splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store)
     assert (told.code, "set GRAFANA_TOKEN" in told.err) == (2, True)
     monkeypatch.setenv("GRAFANA_TOKEN", TOKEN)
-    assert "no server answers" in splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store).err
+    assert (
+        "no server responds" in splitbrain("grafana", "push", "@last", "--url", "http://localhost:1", store=store).err
+    )
 
 
 @pytest.mark.parametrize("name", ["raft", "A name: with signs / and Capitals", "x" * 200, "é"])
@@ -496,7 +498,7 @@ def test_a_store_without_leaders_has_no_panel_of_leaders(group: list[StoredRun])
     dynamo = msgspec.structs.replace(plan, system=system, services=(), chaos=())
     titles = {panel.title for panel in panels_of([dynamo])}
     assert "Latency" in titles
-    assert not titles & {"Leaders", "Commit index", "Terms", "Faults at work"}
+    assert not titles & {"Leaders", "Commit index", "Terms", "Active faults"}
 
 
 def test_the_fake_server_refuses_what_the_library_sends_without_ids() -> None:
