@@ -1,4 +1,4 @@
-"""Raft against the published results that docs/reference/comparisons.md lists."""
+"""Raft against the published results that docs/systems/emulator-and-reality.md lists."""
 
 import statistics
 

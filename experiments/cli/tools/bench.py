@@ -9,7 +9,7 @@ from typing import Any
 import click
 from rich.console import Console
 
-from splitbrain.benchmarks import BENCHES, SCALES, WITH_BUDGET, WITH_PEERS
+from splitbrain.benchmarks import BENCHES, SCALES, SUBJECTS, WITH_BUDGET, WITH_PEERS
 from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.experiments.cli.tools.hunt import seconds
 from splitbrain.experiments.results.store.origin import machine
@@ -18,7 +18,7 @@ from splitbrain.experiments.views.terminal.output import FABRIC_FAILED, Answer, 
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 
-@click.command(epilog=f"NAME is one of {', '.join(BENCHES)}.")
+@click.command(epilog=f"NAME is one of {', '.join(f'{name} ({SUBJECTS[name]})' for name in BENCHES)}.")
 @click.argument("name")
 @click.option("--small", is_flag=True, help="Run at a small size, only to check that the benchmark works.")
 @click.option("--scale", is_flag=True, help="Measure how the cost grows with size instead.")

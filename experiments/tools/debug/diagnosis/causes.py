@@ -28,22 +28,22 @@ Cause: TypeAlias = Literal[
     "none",
     "unclear",
     "slow-disk",
-    "slow-queries",
-    "slow-processor",
-    "slow-code",
+    "slow-queries",  # each query takes longer, and their number has not risen
+    "slow-processor",  # each request takes more CPU time
+    "slow-code",  # requests wait longer inside a function, without delaying other requests
     "saturated-workers",
     "saturated-connections",
     "lock-contention",
     "pause",
-    "memory-pressure",
-    "network",
+    "memory-pressure",  # more reads go to the disk
+    "network",  # each message takes longer
     "partition",
     "message-loss",
     "deployment",
     "configuration-change",
-    "restart",
-    "crash",
-    "more-calls",
+    "restart",  # a server was down, and came back unchanged
+    "crash",  # a server was down until the clients stopped
+    "more-calls",  # services make more calls for each operation
     "traffic-surge",
     "hot-key",
 ]
