@@ -47,5 +47,5 @@ def test_a_hunt_draws_it_and_tries_orders_for_it(tmp_path):
     command = [sys.executable, "added.py", "hunt", "added.yaml", "--runs", "4", "--jobs", "1"]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr[-300:]
-    assert " faults, 4 orders: 0 found" in done.stdout
+    assert " faults, 4 interleavings: 0 found" in done.stdout
     assert " 0 faults" not in done.stdout

@@ -89,5 +89,5 @@ def test_a_notebook_gets_the_page_in_a_sandbox(runs):
 
 @pytest.mark.parametrize("side", [3, [], ["@last"]])
 def test_a_wrong_side_is_refused(runs, side):
-    with pytest.raises(splitbrain.BadRequest, match="pass each as an argument"):
+    with pytest.raises(splitbrain.BadRequest, match="each argument must be"):
         splitbrain.compare(runs, side)

@@ -226,4 +226,4 @@ def test_an_adversary_aims_a_users_fault_by_its_effects(write):
 
 def test_validate_warns_of_a_misspelt_exclusion(write):
     done = splitbrain("validate", write(beyond=("dealy",)))
-    assert "its beyond_model has 'dealy', which is no fault" in done.out + done.err
+    assert "its beyond_model has 'dealy', which is not a fault" in done.out + done.err

@@ -188,7 +188,7 @@ def test_an_election_timeout_must_exceed_the_round_trip_to_a_majority():
         ("crash: {nodes: random 3 in us-east-2}", "has 2 of the servers"),
         ("crash: {nodes: random in mars}", "there are servers in"),
         ("crash: {nodes: n3..n1}", "such as n1..n5"),
-        ("crash: {nodes: 140%}", "up to 100%"),
+        ("crash: {nodes: 140%}", "at most 100%"),
         ("crash: {nodes: rest}", "write not X"),
         ("crash: {nodes: n1}, for: 3s..1s", "smaller time first"),
         ("crash: {nodes: n1}, every: 2s", "start instead of at"),

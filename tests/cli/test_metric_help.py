@@ -1,4 +1,4 @@
-"""`--metric` chooses columns, in place of the usual ones and of the blocks. Its help says so."""
+"""`--metric` chooses columns, instead of the default metrics and tables. Its help says so."""
 
 import pytest
 from support.command import splitbrain
@@ -7,8 +7,8 @@ from support.command import splitbrain
 @pytest.mark.parametrize("command", ["compare", "sweep"])
 def test_the_help_says_what_stays(command, tmp_path):
     text = " ".join(splitbrain(command, "--help", store=tmp_path).out.split())
-    assert "this metric in place of the usual ones and of the blocks" in text
-    assert "removes no check or expectation" in text
+    assert "this metric instead of the default metrics and tables" in text
+    assert "Checks and expectations still apply" in text
 
 
 CRASHED = """

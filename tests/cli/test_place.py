@@ -30,7 +30,7 @@ def test_a_link_whose_ends_report_different_round_trips_is_calculated_as_it_is_r
     ("words", "wrong"),
     [
         (("--clients", "eu-west-9"), "did you mean eu-west-"),
-        (("--clients", ","), "name a region"),
+        (("--clients", ","), "name at least one region"),
         (("--clients", "eu-west-1", "--latency", "moon"), "no latency profile"),
         (("--clients", "eu-west-1", "--among", "eu-west-1"), "3 voters"),
     ],

@@ -175,7 +175,7 @@ class TestPlans:
             ({"workloads": []}, "there is no workload"),
             ({"workloads": [{"called": "r", "name": "register", "settings": {"clients": 0}}]}, "r.clients: "),
             ({"check": ["linearisable"]}, "did you mean linearizable"),
-            ({"expect": ["availability > "]}, "breaks off"),
+            ({"expect": ["availability > "]}, "the line ends"),
             ({"chaos": [{"fault": "crash", "settings": {}}]}, "nodes"),
             ({"chaos": [{"fault": "crahs", "settings": {}}]}, "'crahs' is not known here"),
             ({"chaos": [{"fault": "crash", "settings": {"nodes": ["n1"]}, "at_ns": -1}]}, "at_ns is -1"),
@@ -183,10 +183,10 @@ class TestPlans:
             ({"cluster": {"regions": [], "latency": "lan"}}, "0 servers"),
             ({"cluster": {"regions": ["mars"], "latency": "aws-2025"}}, "no region 'mars'"),
             ({"cluster": {"regions": ["lan"], "latency": "lann"}}, "did you mean lan?"),
-            ("not json", "is no plan"),
+            ("not json", "is not a plan"),
             ("{}", "missing required field"),
-            ("", "is no plan"),
-            ("\udcff", "is no plan"),
+            ("", "is not a plan"),
+            ("\udcff", "is not a plan"),
         ],
     )  # fmt: skip
     def test_what_cannot_be_run_is_refused_before_anything_runs(
@@ -204,7 +204,7 @@ class TestPlans:
     @pytest.mark.parametrize(
         ("args", "says"),
         [
-            (["--set", "duration=5s"], "is a resolved plan, with all of that settled"),
+            (["--set", "duration=5s"], "is a resolved plan, whose values are fixed"),
             (["--duration", "5s"], "is a resolved plan"),
             (["--variant", "a"], "is a resolved plan"),
             (["--seed", str(1 << 63)], "seeds end at"),

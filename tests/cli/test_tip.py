@@ -72,7 +72,7 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
          "name one by --trigger: chaos.0.for, chaos.1.for"),
         (QUEUE, ("--trigger", "chaos.3.for"), "--trigger chaos.3.for: the file has no such size; it has chaos.0.for"),
         (QUEUE, ("--trigger", "duration"), "name the size of a step, such as chaos.0.for"),
-        (QUEUE, ("--trigger", "chaos.0.for=3s"), "write a range behind the path, such as 10ms..3s"),
+        (QUEUE, ("--trigger", "chaos.0.for=3s"), "write a range after the path, such as 10ms..3s"),
         (QUEUE, ("--trigger", "chaos.0.for=3s..1s"), "there is nothing to search between 3s and that"),
         (QUEUE, ("--trigger", "chaos.0.surge.factor=1ms..6"), "write both ends in the same unit"),
         (QUEUE.replace("for: 2s", "for: 2s, probability: 0.1%"), (), "the trigger was not injected"),

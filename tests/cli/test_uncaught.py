@@ -59,7 +59,7 @@ def test_the_function_the_failure_and_the_count_are_named(tmp_path: Path, record
         "history": ["Web.on_write did not catch a failed call"],
     }
     lines = [line for line in out.splitlines() if "did not catch" in line]
-    assert lines == [f"{text}, {writes} times, and answered call-failed" for text in named[record]]
+    assert lines == [f"{text}, {writes} times, and responded with call-failed" for text in named[record]]
     with lengthened(load_recording(stored.path)) as long:
         assert errors_replied(long) == {"call-failed": writes}
         assert uncaught(long) == {Uncaught("web", "write", ()): writes}

@@ -116,7 +116,10 @@ def test_what_an_expectation_can_not_know_selects_no_run(tmp_path):
         ("plian: availability > 9%", "did you mean plain?"),
         ("linearizabel is valid", "did you mean linearizable?"),
         ("latency_p99_ms[op=wirte] < 5ms", "did you mean write?"),
-        ("seed = 1 OR availability > 5ms", "in `availability > 5ms`: a plain number or share is compared with a time"),
+        (
+            "seed = 1 OR availability > 5ms",
+            "in `availability > 5ms`: a plain number or percentage is compared with a time",
+        ),
         ("fsinc > 5ms", "did you mean cluster.fsync?"),
         ("availability > 9% AND", "no condition follows the AND at character 19"),
         ("(availability > 9%", "the ( at character 1 is never closed"),

@@ -177,8 +177,8 @@ def test_why_tells_the_fault_that_caused_a_failure_from_one_that_did_not() -> No
     harmless, two_down = found.faults
     assert two_down.step == "two down"
     assert {"availability", "downtime_ms", "longest_outage_ms"} <= two_down.metrics.keys()
-    named = [name for name in ("no answers: ", "downtime_ms", "longest_outage_ms") if name in str(two_down.caused)]
-    assert named == ["no answers: "]
+    named = [name for name in ("total outage: ", "downtime_ms", "longest_outage_ms") if name in str(two_down.caused)]
+    assert named == ["total outage: "]
     assert harmless.violations == []
     assert harmless.metrics.keys() <= {"latency_p99_ms", "elections"}
 

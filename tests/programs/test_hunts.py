@@ -97,7 +97,7 @@ def test_a_race_needs_no_fault():
 @pytest.mark.long
 def test_a_server_that_hangs_is_found():
     said = hunt("-w broadcast --node-count 2 --nemesis none", "hangs")
-    assert (said.code, "n0 answers no read" in said.out) == (1, True)
+    assert (said.code, "n0 responds to no read" in said.out) == (1, True)
 
 
 @pytest.mark.long

@@ -38,7 +38,7 @@ def test_why_names_the_fault_unless_the_program_does_not_repeat_its_run(tmp_path
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("mood", "code", "words"), [("", 0, "twice the same"), ("pid", 1, "the two runs part")])
+@pytest.mark.parametrize(("mood", "code", "words"), [("", 0, "twice the same"), ("pid", 1, "the two runs diverge")])
 def test_twice_tests_whether_a_program_repeats_its_run(mood, code, words, tmp_path):
     said = splitbrain("run", moody.write(tmp_path, mood), "--twice")
     assert said.code == code

@@ -100,7 +100,7 @@ class Client(Connection):
     [
         ("{server: {run: 'true', client: 'half.py:Client'}}", "bank", "so it needs commit, abort too"),
         ("postgres", "{bank: {level: two-phase-locking}}", "postgres has no such level"),
-        ("{postgres: {failover_after: 10ms}}", "register", "300ms at least"),
+        ("{postgres: {failover_after: 10ms}}", "register", "at least 300ms"),
     ],
 )
 def test_validate_refuses(tmp_path, system, workload, message):

@@ -147,7 +147,7 @@ def test_a_request_without_an_answer_times_out(sim):
     [
         (("api1", "pya"), splitbrain.BadRequest, "api1 has no function 'pya'; did you mean"),
         (("api9", "pay"), splitbrain.InvalidFile, "api9"),
-        (("api1", "pay", 7), splitbrain.InvalidFile, "7 is not a text"),
+        (("api1", "pay", 7), splitbrain.InvalidFile, "7 is not a string"),
         (("api1", "pay", "order1", {"a": 1}), splitbrain.InvalidFile, "a dict can't be sent"),
         (("psp", "charge"), splitbrain.NotInjected, "it needs `workload: {service: psp, manual: {}}`"),
     ],

@@ -282,13 +282,13 @@ def test_wrong_requests_name_the_remedy() -> None:
     for request, message in (
         (lambda: sim.inspect("n7"), "there is no node 'n7'; there are n1, n2, n3, c1"),
         (lambda: sim.run_until("1ms"), "it is 400ms already"),
-        (lambda: sim.run_until(3), "write it as a text with its unit"),  # type: ignore[arg-type]
+        (lambda: sim.run_until(3), "write a string with a unit"),  # type: ignore[arg-type]
         (lambda: sim.inject("crsh"), "did you mean crash"),
         (lambda: sim.crash("n1", duration="1s"), "write for_='1s'"),
         (lambda: sim.crash("n1", nodes="n2"), "got nodes twice"),
         (lambda: sim.crash("n1", "n2"), "put nodes in one list"),
         (lambda: sim.pause("n1", until="commit > 30"), "use run_until and heal"),
-        (lambda: late.heal(sim.pause("n1")), "no fault of this simulation"),
+        (lambda: late.heal(sim.pause("n1")), "not a fault of this simulation"),
         (lambda: steady.crash("n1"), "before the steady state"),
         (lambda: late.crash("n1"), "the workload has ended"),
     ):

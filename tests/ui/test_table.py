@@ -68,7 +68,7 @@ def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, 
     [
         ("fsnyc=1", "did you mean cluster.fsync"),
         ("p99<soon", "no run has a column, metric or setting soon"),
-        ("p99<5%", "a time is compared with a plain number or share"),
+        ("p99<5%", "a time is compared with a plain number or percentage"),
         ("fsync>1", "unit"),
         ("availability<99", "write 99%"),
         ("result:not ok", '"not ok"'),

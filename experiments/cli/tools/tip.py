@@ -235,7 +235,7 @@ def _written(page: Page, path: Path, *, show: bool) -> Path:
 
 
 def _next_steps(commands: Iterable[str], page: Path) -> list[str]:
-    return [*(f"look:   {command}" for command in commands), f"page:   {near(page)}"]
+    return [*(f"look:   {command}" for command in commands), f"report: {near(page)}"]
 
 
 def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:

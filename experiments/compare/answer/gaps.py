@@ -61,6 +61,7 @@ def gaps_by_side(
             *late_machine((baseline, other), explains_change=letter in letters_with_lag_changes),
             *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
             *missing_checks(both, judged),
+            *new_failed_expectations(*both, judged),
             *missing_metrics(both, parts, metrics),
             *missing_final_reads(both, matched[letter], metrics),
             *missing_deliveries(*both, matched[letter], tables),
@@ -153,6 +154,16 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both designs the same `check`"
         if names := sorted(lacking & ONLY_ON_TROUBLE):
             yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
+
+
+def new_failed_expectations(baseline: Side, side: Side, judged: Sequence[JudgedRow]) -> Iterator[str]:
+    """A line with the remedy, if a side fails an expectation that the baseline lacks and so might have met."""
+    names = [row.name for row in judged if row.kind == "expect" and row.a is None and row.b is False]
+    if names:
+        yield (
+            f"{side.title} fails {listed(list(dict.fromkeys(names)), most=2)}, which {baseline.title} does not expect; "
+            "give both designs the same `expect`"
+        )
 
 
 def _without_passed_invariants(judged: Sequence[JudgedRow], runs: Sequence[StoredRun]) -> list[JudgedRow]:

@@ -32,7 +32,7 @@ class Follower(Protocol):
 
 
 class Checker(NamedTuple):
-    """One row: a name, the function that judges, and the data that it needs."""
+    """A checker: its name, its function, and the data that it needs."""
 
     name: str
     function: Callable[..., Verdict]  # takes a history; `splitbrain explain` shows its docstring

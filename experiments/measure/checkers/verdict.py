@@ -13,10 +13,10 @@ NO_FINAL_PHASE = "the run has no final reads; run its file again, with this chec
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
-    """The outcome of one checker. `unknown` satisfies no expectation: a run that tests nothing has not passed."""
+    """The result of one check. `unknown` satisfies no expectation: a run that tests nothing has not passed."""
 
     valid: bool | Literal["unknown"]
-    checked: int  # number of operations, leaders, entries, ... that it judged
+    checked: int  # number of operations, leaders, entries, ... that it checked
     method: str = ""  # the algorithm that ran
     reason: str = ""  # one sentence: why it is invalid or unknown, with the nodes and operations named
     evidence: dict[str, Any] = {}  # plain values for programs

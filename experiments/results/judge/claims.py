@@ -35,7 +35,7 @@ class Measured(msgspec.Struct, frozen=True):
 
 
 class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
-    """A claim with its measurement and verdict."""
+    """A claim with its measurement and result."""
 
     id: str
     says: str

@@ -33,7 +33,7 @@ PRIVATE_STATE = "private-state"
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
-    """The verdicts, metrics and expectations of a run."""
+    """The results of a run's checks, with its metrics and expectations."""
 
     verdicts: dict[str, Verdict]
     metrics: dict[str, float]  # those that the run has

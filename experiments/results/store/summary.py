@@ -42,7 +42,7 @@ OF_IMPACT = ("harms", "usual_harms", "outages", "exits", "start_harms", "as_usua
 
 
 class Expected(msgspec.Struct, frozen=True, kw_only=True):
-    """An expectation, whether it held, and the value that it was judged by."""
+    """An expectation, whether it held, and the measured value."""
 
     text: str
     holds: bool | Literal["unknown"]

@@ -59,7 +59,7 @@ class Failure(NamedTuple):
         elif self.run is not None and plan is not None:
             yield replay_of(self.run.stored.path, fabric=plan.fabric, repeats=known_to_repeat(plan))
         if self.run is not None:
-            yield f"page:   {_page(self.run.stored.path.name, self.run.stored.path.parent)}"
+            yield f"report: {_page(self.run.stored.path.name, self.run.stored.path.parent)}"
         if self.group is not None:
             if words := [near(word) if isinstance(word, Path) else word for word in self.group_command]:
                 yield f"all runs again:     {shlex.join(words)}"

@@ -31,7 +31,7 @@ LONGEST_NAME = 80  # characters of a folder's name
 
 
 class PytestFixture:
-    """The pytest fixture `splitbrain`. It hides the module in a test, and so has all its other names too.
+    """The pytest fixture `splitbrain`. It shadows the module in a test, so it also offers its other names.
 
     The methods take the arguments of the functions of their names. Paths are relative to the test's file, and what a
     test does not pass comes from pytest's options.

@@ -136,7 +136,7 @@ def metrics(only: Names = None) -> Iterator[Term]:
         labels = f"; also by {', '.join(metric.labels)}" if metric.labels else ""
         better = f" {metric.better.capitalize()} is better." if metric.better else ""
         least = f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{metric.least:.1%}"
-        threshold = f" A comparison of this metric ignores a change below {least}." if metric.least else ""
+        threshold = f" A comparison of this metric ignores changes below {least}." if metric.least else ""
         first, _, second = metric.formula.partition(". ")
         line, rest = f"{first} ({metric.unit}{labels})", f"{second}." if second else ""
         parts = [

@@ -1,9 +1,13 @@
 """Technical terms and column headers, in at most two plain sentences each, for `splitbrain explain NAME`."""
 
 from splitbrain.experiments.views.reference.concepts import CONCEPTS
+from splitbrain.experiments.views.reference.further_concepts import FURTHER_CONCEPTS
+from splitbrain.experiments.views.reference.further_concepts import FURTHER_CONCEPTS
 
 TERMS: dict[str, str] = {
     **{name: meaning for concepts in CONCEPTS.values() for name, meaning in concepts.items()},
+    **FURTHER_CONCEPTS,
+    **FURTHER_CONCEPTS,
     # clients and checkers
     "valid": (
         "The result of a check in files and JSON: this run keeps the guarantee. Another seed or fault may still break "

@@ -281,7 +281,7 @@ def test_every_command_names_the_same_line(name, tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("name", "cause"), [("Mute", "unknown verdict; in the first, linearizable"), ("Frequent", "the timer 'tick'")]
+    ("name", "cause"), [("Mute", "unknown result; in the first, linearizable"), ("Frequent", "the timer 'tick'")]
 )
 def test_a_hunt_that_judged_too_little_says_why_and_exits_3(name, cause, tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.experiments.run.trial.MOST_BULKS", 80)

@@ -66,6 +66,17 @@ def test_a_check_that_is_missing_or_unknown_fails_it(old, new):
     assert not is_ok(steady("old", verdicts=old), steady("new", verdicts=new))
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "ok"),
+    [({}, {"failed == 0": False}, False), ({}, {"failed == 0": True}, True), ({"failed == 0": False}, {}, True)],
+)
+def test_an_expectation_that_only_the_candidate_has_must_hold(old, new, ok):
+    def runs(expect):
+        return [stored(seed, {P50: 10}, expect=expect) for seed in SEEDS]
+
+    assert is_ok(Runs("old", runs(old)), Runs("new", runs(new))) == ok
+
+
 def test_a_named_metric_needs_a_value_on_both_sides():
     old = Runs("old", [stored(seed, {P50: 10, "latency_p99_ms": 20}) for seed in SEEDS])
     assert not is_ok(old, steady("new"), metrics=(P50, "latency_p99_ms"))

@@ -56,8 +56,8 @@ def test_a_failure_names_the_unanswered_requests_unless_the_answers_are_too_slow
         (
             False,
             8,
-            "2 of 10 requests got no answer, which counts as too slow "
-            "(`latency_p99_ms[answered=true]` limits only the answers)",
+            "2 of 10 requests got no response, which counts as too slow "
+            "(`latency_p99_ms[answered=true]` limits only the answered requests)",
         ),
         (False, 8, ""),
     ]
@@ -66,10 +66,10 @@ def test_a_failure_names_the_unanswered_requests_unless_the_answers_are_too_slow
 @pytest.mark.parametrize(
     ("text", "holds", "reason"),
     [
-        ("a.latency_p99_ms < 1s", False, "4 of 20 requests in 2 runs got no answer"),
+        ("a.latency_p99_ms < 1s", False, "4 of 20 requests in 2 runs got no response"),
         ("b.latency_p99_ms < 1s", True, ""),
         ("latency_p99_ms < 1s in 30% of runs", True, ""),
-        ("latency_p99_ms < 1s in 50% of runs", False, "4 of 20 requests in 2 runs got no answer"),
+        ("latency_p99_ms < 1s in 50% of runs", False, "4 of 20 requests in 2 runs got no response"),
         ("a.latency_p99_ms <= b.latency_p99_ms", True, ""),
     ],
 )
@@ -119,4 +119,4 @@ def test_the_label_names_the_stored_percentile():
     text, stored = "latency_p99_ms[answered=true,op=read]", "latency_p99_ms[op=read]"
     reference = expect.reference(text)
     assert reference.name + reference.labels == same_metric(text, [stored]) == stored
-    assert expectation_words(f"{text} < 1s") == "latency p99 (read) of the answers is below 1 s"
+    assert expectation_words(f"{text} < 1s") == "latency p99 (read) of answered requests is below 1 s"

@@ -210,7 +210,7 @@ def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_pat
 def test_a_class_that_is_no_variant_of_the_system_is_refused(tmp_path: Path, place: str) -> None:
     own = tmp_path / "mine.py"
     own.write_text("class Mine: pass")
-    with pytest.raises(BadRequest, match=r"no file|no class|no subclass"):
+    with pytest.raises(BadRequest, match=r"no file|no class|not a subclass"):
         read_target(CATALOG / "hunt-raft.yaml", mutant=place.format(own=own))
 
 

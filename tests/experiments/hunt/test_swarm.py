@@ -215,7 +215,7 @@ def test_a_value_that_its_path_does_not_take_is_named_with_its_place() -> None:
         swarm_of_mapping({**BASE, "hunt": {"calm": "4s"}})
     with pytest.raises(InvalidFile, match="no metric"):
         swarm_of_mapping({**BASE, "hunt": {"sometimes": ["unicorns >= 1"]}})
-    with pytest.raises(InvalidFile, match="no condition"):
+    with pytest.raises(InvalidFile, match="not a condition"):
         swarm_of_mapping({**BASE, "hunt": {"answers": ["pigs fly"]}})
 
 

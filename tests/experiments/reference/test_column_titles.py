@@ -85,7 +85,7 @@ def unknown(titles):
 
 def test_each_title_that_the_code_gives_a_column_is_explained():
     titles = {title for folder in FOLDERS for path in (ROOT / folder).rglob("*.py") for title in titles_in(path)}
-    assert {"no answers", "failed deliveries", "records overwritten", "lowest time served", "worst seed"} <= titles
+    assert {"total outage", "failed deliveries", "records overwritten", "lowest availability", "worst seed"} <= titles
     assert unknown(titles) == []
 
 
@@ -96,12 +96,12 @@ def test_each_title_in_the_data_of_tables_is_explained():
         statistic_name(5),
         "not tested or not done",
         "lowest availability",
-        "usual latency",
-        "usual throughput",
+        "latency without faults",
+        "throughput without faults",
         "fails linearizable",
         "nodes/fsync",
         "p99",
-        "slowest answer",
+        "max latency",
         "slowest delivery",
     ]
     assert unknown(titles) == []
@@ -117,13 +117,17 @@ def test_each_form_of_a_metrics_title_gives_the_metric(name):
 
 @pytest.mark.parametrize(
     ("title", "name"),
-    [("no answers", "no_answers_ms"), ("share served", "share-served"), ("election timeout", "election_timeout")],
+    [
+        ("total outage", "no_answers_ms"),
+        ("on time", "percentage-on-time"),
+        ("election timeout", "election_timeout"),
+    ],
 )
 def test_a_title_needs_no_quotes(title, name):
     assert splitbrain("explain", *title.split(), "--json").document["terms"][0]["name"] == name
 
 
-@pytest.mark.parametrize("title", ["no answers", "longest_outage_ms", "downtime_ms", "no_answers_ms"])
+@pytest.mark.parametrize("title", ["total outage", "longest_outage_ms", "downtime_ms", "no_answers_ms"])
 def test_each_value_of_outages_says_how_the_three_differ(title):
     paragraph = column_titles.find(title)[-1].paragraph
     heads = [line.split("|")[1].strip() for line in paragraph.splitlines()[4:]]

@@ -18,7 +18,7 @@ def test_each_meaning_of_each_key_has_its_purpose_place_values_and_default() -> 
 @pytest.mark.parametrize(
     ("name", "words"),
     [
-        ("lifetime", "`lifetime`: how long an answer may be kept. It belongs to directory and takes a time"),
+        ("lifetime", "`lifetime`: how long a response may be cached. It belongs to directory and takes a time"),
         ("read_repair", "takes none, background or blocking; the default is background."),
         ("in_flight", "takes a whole number; the default is 1024."),
     ],

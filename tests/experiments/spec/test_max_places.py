@@ -73,10 +73,10 @@ def test_the_views_say_how_many_places_ran(tmp_path):
     file.write_text(json.dumps(FILE | {"scenarios": {"max_places": 2, "kill": KILL}}))
     for command in (("run", file, "--jobs", "1"), ("show", "mine"), ("show", "mine", "--markdown")):
         shown = splitbrain(*command, store=store).out
-        assert "Tried at only 2 of 8 places: kill." in shown
+        assert "Tried at only 2 of 8 targets: kill." in shown
         assert "kill at " in shown
     splitbrain("report", "mine", "--out", page, store=store)
-    assert "2 of 8 places" in page.read_text()
+    assert "2 of 8 targets" in page.read_text()
     (cell,) = json.loads(splitbrain("show", "mine", "--json", store=store).out)["scenarios"]["cells"]
     assert (len(cell["places"]), cell["places_in_all"]) == (2, 8)
 
@@ -93,4 +93,4 @@ def test_the_table_of_designs_names_those_that_ran_at_only_some_places(tmp_path)
     variants = {f"in-{count}": {"cluster": {"regions": REGIONS[:count]}} for count in (4, 5, 8)}
     file.write_text(json.dumps(FILE | {"variants": variants, "scenarios": {"max_places": 2, "kill": KILL}}))
     shown = " ".join(splitbrain("run", file, "--jobs", "1", store=tmp_path / "runs").out.split())
-    assert "2 of 5 places for in-5 and 2 of 8 places for in-8: kill." in shown
+    assert "2 of 5 targets for in-5 and 2 of 8 targets for in-8: kill." in shown

@@ -107,7 +107,7 @@ WRONG = [
     Wrong("warm_up", "10s", 9, "warm_up", "must end before the run does"),
     Wrong("workload", "{register: {rate: 10}}", 4, "workload.register.rate", "did you mean 10/s?"),
     Wrong("workload", "{register: {rate: 0/s}}", 4, "workload.register.rate", "must be above 0"),
-    Wrong("workload", "{register: {clients: 0}}", 4, "workload.register.clients", "there are from 1 to 100,000"),
+    Wrong("workload", "{register: {clients: 0}}", 4, "workload.register.clients", "must be from 1 to 100,000"),
     Wrong("workload", "{register: {clients: 99999999999}}", 4, "workload.register.clients", "the limit is 100,000"),
     Wrong("workload", "{register: {mix: {read: 0.5, write: 0.5}}}", 4, "workload.register.mix", "did you mean 50%?"),
     Wrong("workload", "{register: {mix: {read: 50%, write: 40%}}}", 4, "workload.register.mix", "not 100%"),
@@ -345,7 +345,7 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
         (
             {"system": "{dynamo: {tombstone_grace: 1s}}", **DELETES},
             "system.dynamo.tombstone_grace",
-            "a hint may bring back",
+            "a hint may restore",
         ),
         ({"system": "{raft: {mutant: lease-without-margin}}"}, "system.raft.mutant", "it needs reads: lease"),
         (

@@ -48,7 +48,7 @@ def test_a_workload_must_ask_for_what_the_system_knows(tmp_path, system, workloa
     [
         ("{n: 3, r: 4}", "from 1 to n, which is 3; or a level such as quorum"),
         ("{r: any}", "any is for writes; a read needs at least one replica"),
-        ("{partitioner: range}", "by first letter there are at most 26"),
+        ("{partitioner: range}", "keys are split by their first letter, so the maximum is 26"),
     ],
 )
 def test_settings_that_do_not_go_together_are_refused(tmp_path, settings: str, said: str) -> None:

@@ -71,7 +71,7 @@ def test_failures_read_like_those_of_pytest(tmp_path):
     assert "missing.yaml: the file can't be read" in out
     assert "smaller.yaml:2: sistem" in out
     assert set(re.findall(r"^(\S+\.py):\d+:", out, re.M)) == {"test_payments.py", "test_mistakes.py"}
-    assert "no order is charged twice" in (tmp_path / re.search(r"page: +(\S+)", out)[1]).read_text()
+    assert "no order is charged twice" in (tmp_path / re.search(r"report: +(\S+)", out)[1]).read_text()
 
 
 @pytest.mark.long
