@@ -2,11 +2,9 @@
 
 from splitbrain.experiments.views.reference.concepts import CONCEPTS
 from splitbrain.experiments.views.reference.further_concepts import FURTHER_CONCEPTS
-from splitbrain.experiments.views.reference.further_concepts import FURTHER_CONCEPTS
 
 TERMS: dict[str, str] = {
     **{name: meaning for concepts in CONCEPTS.values() for name, meaning in concepts.items()},
-    **FURTHER_CONCEPTS,
     **FURTHER_CONCEPTS,
     # clients and checkers
     "valid": (
