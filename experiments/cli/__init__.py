@@ -112,7 +112,7 @@ _HINTS = {  # for the names that say too little, even under their topic
     "size": "estimate resources",
     "place": "choose regions for voters",
     "explore": "try all interleavings",
-    "tip": "find an overload that lasts",
+    "tip": "find a breaking point",
     "mystery": "diagnose a hidden bug",
 }
 

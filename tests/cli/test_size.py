@@ -120,7 +120,7 @@ def test_a_figure_of_the_user_is_not_shown_as_checked(tmp_path):
 @pytest.mark.parametrize(
     ("old", "new", "wrong"),
     [
-        ("size:", "sise:", "no section size:"),
+        ("size:", "sise:", "no section `size:`"),
         ("writes * record", "writes + record", "small.yaml:10: size.sums.log: 10,000/s + 200 B means nothing"),
         ("writes * record", "storage * record", "needs"),
         ("10000/s", "10000/sec", "small.yaml:8: size.given.writes: there is no unit 'sec'"),

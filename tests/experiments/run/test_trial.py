@@ -40,7 +40,7 @@ def test_a_mutant_is_condemned_by_name_with_the_reason() -> None:
 
 
 def test_an_expectation_that_does_not_hold_is_violated_and_one_without_data_is_not() -> None:
-    lines = ["elections <= 0", "hints_kept <= 0", "linearizable is invalid"]
+    lines = ["elections <= 0", "siblings_max <= 0", "linearizable is invalid"]
     trial = try_document({**DOCUMENT, "expect": lines})
     assert trial.violated == {"elections <= 0", "linearizable is invalid"}
 
