@@ -81,7 +81,8 @@ def _entries_of(term: str) -> tuple[list[glossary.Term], str]:
     if not entries and "." in term:  # a path, as --set takes it
         entries = glossary.find(term.rpartition(".")[2])
     if not entries:
-        entries = next(filter(None, map(column_titles.find, glossary.inflections(term))), [])
+        spellings = (term.lower(), *glossary.inflections(term))  # a word may be copied from the start of a sentence
+        entries = next(filter(None, map(column_titles.find, spellings)), [])
         term = entries[0].name if entries else term
     if not entries:
         entries = [adversary for adversary in terms_of("adversaries") if adversary.name == term]

@@ -49,5 +49,5 @@ def test_a_step_says_that_no_sync_came(duration, reason, tmp_path):
 
 @pytest.mark.parametrize("action", [{"wait": "1s"}, {"crash": {"host_of": "n1"}}])
 def test_during_needs_nodes(action, tmp_path):
-    with pytest.raises(Exception, match="during goes with a fault that names its nodes"):
+    with pytest.raises(Exception, match="`during` goes with a fault that names its nodes"):
         raft(tmp_path, {"at": "1s", "during": "sync", **action})

@@ -50,7 +50,7 @@ def _phrase_on_losses(rows: Sequence[DesignRow]) -> str:
     kinds = {loss.kind for loss in losses_of(rows)}
     if any(hides_losses(run) for run in runs):
         none_found = "" if "lost" in kinds else "no loss found in any, but "
-        return f"{none_found}a register can hide a lost write, the workload `set` can't"
+        return f"{none_found}a register can hide lost writes; use the workload `set`"
     is_unknown = any(verdict.valid == "unknown" for _, summary in runs for verdict in summary.verdicts.values())
     return "no loss found in any" if kinds == {"doubled"} and not is_unknown else ""
 

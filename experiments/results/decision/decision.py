@@ -109,6 +109,8 @@ def decide(runs_by_design: Mapping[str, Sequence[Run]]) -> Decision | None:
     if len(runs_by_design) < LEAST_DESIGNS or not any(map(objectives_of, plans)):
         return None
     designs = [judged_design(name, runs) for name, runs in runs_by_design.items()]
+    if not all(design.results for design in designs):  # one without objectives would be accepted untested
+        return None
     if not _asks_for_choice(designs):
         return None
     objectives = dict.fromkeys(text for design in designs for text in design.results)

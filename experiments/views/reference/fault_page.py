@@ -1,6 +1,6 @@
 """docs/reference/faults.md: the faults and their settings."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 
 from splitbrain.actors.real.faults import CLOCK_FAULTS, DRIFT, ONLY_VIRTUAL
@@ -20,20 +20,13 @@ from splitbrain.experiments.views.reference.markup import (
     types_table,
 )
 
-_SHARED_KEYS = {
-    "loss": ("nodes", "peers", "direction"),
-    "drop": ("sender", "to", "message", "nth"),
-    "rolling_restart": ("stop", "grace"),
-}
-"""A fault -> those of its keys that other faults have too. The page lists them once."""
+LEAST_SHARING = 3  # the page lists a key once if this many faults describe it alike
 
 
 def faults_md() -> str:
     """Every fault with its settings and the fabrics and real servers that support it."""
     terms = sorted(glossary.faults(), key=lambda term: term.name)
-    shared = [
-        row for fault, keys in _SHARED_KEYS.items() for row in glossary.settings_rows(FAULTS[fault]) if row.key in keys
-    ]
+    shared = _shared_rows(terms)
     parts = [_support_table(term.name for term in terms)]
     parts += ["### Types", types_table(row for term in terms for row in term.rows())]
     parts += ["### Shared keys", settings_table(shared)]
@@ -70,3 +63,13 @@ def _real_systems(fault: str) -> str:
 
 def _fabrics_of(fault: str) -> list[str]:
     return [name for name, fabric in FABRIC_TABLE.items() if fabric.why_unsupported(fault) is None]
+
+
+def _shared_rows(terms: Iterable[glossary.Term]) -> list[glossary.SettingRow]:
+    """The most common row of each key that several faults have."""
+    counts = Counter(row for term in terms for row in term.rows())
+    by_key: dict[str, glossary.SettingRow] = {}
+    for row, count in counts.most_common():
+        if count >= LEAST_SHARING:
+            by_key.setdefault(row.key, row)
+    return list(by_key.values())

@@ -20,6 +20,16 @@ FURTHER_CONCEPTS: dict[str, str] = {
         "A request is answered if it gets a valid response before its timeout, even that of a failed compare-and-set. "
         "The metric `availability` is the fraction of such requests."
     ),
+    "final-phase": "The end of a run with final reads: faults are healed, the system settles, and every key is read.",
+    # causes of an outage
+    "silent-server": (
+        "A server that neither responds nor refuses the connection, as after a crash or a pause. Its clients wait for "
+        "their `timeout` before they try another server."
+    ),
+    "no-leader-in-reach": "The cluster has a leader with a quorum, but these clients are cut off from it.",
+    "too-few-replicas": "Fewer replicas of a key are up than a read or a write must wait for.",
+    "too-few-replicas-in-reach": "Enough replicas are up, but these clients are cut off from too many of them.",
+    "so-far": "After the length of an outage: it goes on in the next period.",
     # keys of JSON documents that the output calls otherwise
     "side": "In JSON: one design of a comparison, either the baseline or a candidate.",
     "place": "In JSON, and in `--scenario NAME@PLACE`: the target of a scenario's fault, such as the leader.",

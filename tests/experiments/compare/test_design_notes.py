@@ -74,7 +74,7 @@ HIDING = case(metrics={"writes_lost": 0, "writes_lost_is_bound": 1})
         (UNCHECKED, UNCHECKED, "; lost writes were not checked: add `final: {}`"),
         (PROVEN, UNCHECKED, "; lost writes were not checked for b: add `final: {}`"),
         (PROVEN, PROVEN, "; no write lost in any"),
-        (HIDING, PROVEN, "; no loss found in any, but a register can hide a lost write, the workload `set` can't"),
+        (HIDING, PROVEN, "; no loss found in any, but a register can hide lost writes; use the workload `set`"),
         (PROVEN, case(DOUBLED), "; no loss found in any"),
         (case(valid="unknown"), case(DOUBLED), ""),
         (case(grave("lost", count=1)), case(DOUBLED), ""),
