@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from inspect import iscoroutinefunction
 from types import ModuleType
 
-HASH = "hash(...) of a text differs from process to process; use splitbrain.nodes.hash_of"
+HASH = "hash(...) of a string differs from process to process; use splitbrain.nodes.hash_of"
 
 
 def mistakes(text: str, module: ModuleType) -> Iterator[tuple[int, str]]:

@@ -173,4 +173,4 @@ def _timed_steps(draw: st.DrawFn, choices: FaultChoices) -> tuple[int, Choice, d
 
 def _require_count(argument: str, value: object, *, least: int) -> None:
     if type(value) is not int or value < least:
-        raise BadRequest(f"{argument}={value!r}: it must be a whole number, {least} at least")
+        raise BadRequest(f"{argument}={value!r}: it must be a whole number, at least {least}")

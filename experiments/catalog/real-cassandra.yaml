@@ -1,6 +1,6 @@
 # Needs Java 17, the extra `servers`, and Cassandra 5.0: set CASSANDRA_HOME, or let Maven fetch it. The script for
 # that comes with a copy of this file (`splitbrain new mine --from real-cassandra`): python3 cassandra_server.py fetch
-# Each region is a data centre with REPLICAS replicas of every key. A run takes about two minutes.
+# Each region is a data centre with REPLICAS replicas of every key.
 name: real-cassandra
 description: >-
   What do the users of real Cassandra see when a server is paused? Its own clients time out once and leave it, and the

@@ -60,7 +60,7 @@ def _times_and_cluster(plan: Plan) -> Iterator[str]:
     if not 1 <= len(cluster.regions) <= MAX_NODES:
         yield f"there are {len(cluster.regions):,} servers; there must be from 1 to {MAX_NODES:,}"
     if cluster.density < 1 or median_ns(cluster.fsync_ns) < 0 or (cluster.inside_region_rtt_ns or 0) < 0:
-        yield "the cluster's times can't be negative, and its density is 1 at least"
+        yield "the cluster's times can't be negative, and its density must be at least 1"
     if isinstance(cluster.latency, str) and cluster.latency not in profile_names():
         yield f"there is no latency profile {cluster.latency!r}; {did_you_mean(cluster.latency, profile_names())}"
         return

@@ -79,7 +79,7 @@ def test_draws_shrink_to_the_simplest():
 @pytest.mark.parametrize(
     ("make", "message"),
     [
-        (lambda: strategies.clusters(min_nodes=3, max_nodes=2), "max_nodes=2: it must be a whole number, 3 at least"),
+        (lambda: strategies.clusters(min_nodes=3, max_nodes=2), "max_nodes=2: it must be a whole number, at least 3"),
         (lambda: strategies.schedules(RAFT, faults=["crsh"]), "did you mean"),
         (lambda: strategies.schedules(RAFT, faults="crash"), "pass a list"),
         (lambda: strategies.schedules(RAFT, faults=["wipe"]), "beyond_fault_model=True"),

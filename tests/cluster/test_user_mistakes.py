@@ -27,7 +27,7 @@ def written(folder: Path, body: str) -> str:
     [
         ("async def on_read(self, key):\n    self.fetch(key)", r"mine.py:8: nothing of self.fetch\(...\) runs"),
         ("def start(self):\n    self.fetch('k')", r"mine.py:8: nothing of self.fetch\(...\) runs"),
-        ("def on_read(self, key):\n    return hash(key) % 4", r"mine.py:8: hash\(...\) of a text differs"),
+        ("def on_read(self, key):\n    return hash(key) % 4", r"mine.py:8: hash\(...\) of a string differs"),
         ("def on_take(self, key):\n    self.node.append('taken', [key])", r"mine.py:8: .* what its log 'taken' holds"),
         ("def call(self, key):\n    pass", "every service has a 'call' already"),
     ],

@@ -84,7 +84,7 @@ def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_diff
     for screen in (command("run", file, "--jobs", 1), command("compare", "--fail-on", "change")):
         above, *ending = re.split(r"\n(?=In this run|new (?:is|may|differs) |No diff|These runs|old and new)", screen)
         said = " ".join(
-            re.sub(r"(?s)(One seed|why:|cell:|more:|more seeds:).*?(?=gate|$)", "", " ".join(ending)).split()
+            re.sub(r"(?s)(One seed|why:|result:|more:|more seeds:).*?(?=gate|$)", "", " ".join(ending)).split()
         )
         assert ending
         assert numbers(re.sub(r"\(\S+ to \S+ s\)|the same \d+ seeds", "", said)) <= numbers(above) | {"0"}, screen

@@ -228,7 +228,7 @@ def test_check_does_not_take_a_definite_error_for_a_time_out():
     maelstrom("test -w lin-kv --node-count 1 --time-limit 1 --rate 100", "store_node.py", "forget", "conflict")
     said = splitbrain("check", LATEST / "history.edn", "--model", "cas-register")
     assert said.code == 1
-    assert "time-out" not in said.out
+    assert "failed with a timeout" not in said.out
 
 
 def test_fewer_clients_than_servers_give_a_warning():

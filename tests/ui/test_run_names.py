@@ -28,6 +28,6 @@ def test_a_variant_says_where_it_departs_from_the_usual_settings(tmp_path, clien
         cluster = replace(PLAIN.cluster, fsync_ns=fsync_ms * 1_000_000)
         make_run(tmp_path, number, variant=variant, system=system, cluster=cluster)
     page = client_of(tmp_path).get("/?by=run&setting=").text
-    assert re.findall('class="remark" title="(.*?)"', page) == ["r=3", "fsync=2ms", "w=2", "r=2", "common settings"]
+    assert re.findall('class="remark" title="(.*?)"', page) == ["r=3", "fsync=2ms", "w=2", "r=2", "usual settings"]
     assert "unless a row says otherwise: fsync=1ms r=1 w=1" in page
     assert "made-up b r=3" in splitbrain("list", store=tmp_path).out

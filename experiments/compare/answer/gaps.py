@@ -158,11 +158,11 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
 
 def new_failed_expectations(baseline: Side, side: Side, judged: Sequence[JudgedRow]) -> Iterator[str]:
     """A line with the remedy, if a side fails an expectation that the baseline lacks and so might have met."""
-    names = [row.name for row in judged if row.kind == "expect" and row.a is None and row.b is False]
-    if names:
+    missed = (row for row in judged if row.kind == "expect" and row.a is None and row.b is False)
+    if names := list(dict.fromkeys(f'"{row.name}"' for row in missed)):
         yield (
-            f"{side.title} fails {listed(list(dict.fromkeys(names)), most=2)}, which {baseline.title} does not expect; "
-            "give both designs the same `expect`"
+            f"{side.title} misses {listed(names, most=2)}, which was not evaluated for {baseline.title}; "
+            "meet that expectation, or apply it to both designs"
         )
 
 

@@ -4,7 +4,7 @@ The *label* (`raft`) is the side's variant, experiment or fabric, and may be emp
 setting, fault or file of code in which it differs from its *peers*: the sides with its label, or all if it has none.
 
 If peers differ in many settings, a title leaves out the *usual* values. Four sides that each change at most one of
-three settings are called `common settings`, `fsync=10ms`, `nodes=5` and `pre_vote=true`.
+three settings are called `usual settings`, `fsync=10ms`, `nodes=5` and `pre_vote=true`.
 """
 
 from collections import Counter

@@ -33,7 +33,7 @@ from splitbrain.experiments.text.lists import joined
 
 MOST_IN_TITLE = 3  # words; further ones become `and 2 more`
 SHORTEST_ID_PREFIX = 4  # characters
-USUAL = "common settings"  # the title of the side that is unusual in nothing
+USUAL = "usual settings"  # the title of the side that is unusual in nothing
 
 
 class Names(NamedTuple):

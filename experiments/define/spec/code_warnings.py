@@ -37,7 +37,7 @@ def _misspelled_invariants(kind: type[Actor], methods: dict[str, FunctionType]) 
     missing = [name for name in INVARIANTS if name not in methods and "_" in name]  # many words resemble short names
     for name in (name for name in methods if name not in used and methods[name] not in handlers):
         for meant in get_close_matches(name, missing, 1, LEAST_SIMILARITY):
-            yield f"{kind.__name__}.{name} is no invariant; did you mean {meant}?"
+            yield f"{kind.__name__}.{name} is not an invariant; did you mean {meant}?"
 
 
 def _users_methods(kind: type[Actor]) -> dict[str, FunctionType]:

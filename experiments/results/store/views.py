@@ -93,7 +93,7 @@ SECONDS = {
     "ok": Column("BIGINT", "operations that ended with ok"),
     "failed": Column("BIGINT", "operations that had no effect, with or without a response; not the metric `failed`"),
     "unknown": Column("BIGINT", "operations that may have had an effect"),
-    "availability": Column("DOUBLE", "the fraction of the operations that were answered on time"),
+    "availability": Column("DOUBLE", "the fraction of the operations that were answered before their timeout"),
     "latency_p50_ms": Column("DOUBLE", "the median latency of the answered operations"),
     "latency_p99_ms": Column("DOUBLE", "the 99th percentile of the answered operations' latency"),
 }

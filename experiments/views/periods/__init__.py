@@ -2,9 +2,9 @@
 
       raft                                   dynamo
     10-15 s: eu-west-1 cut off
-      no answers in eu for all 5 s           90% of reads stale for 5 s (131)
+      outage in eu for all 5 s               90% of reads stale for 5 s (131)
     15-20 s: healed
-      no answers in eu for 1.8 s more,       stale reads as usual
+      outage in eu for 1.8 s more,           stale reads as without faults
        6.7 s in all (37 waited)
 
 rows.py        a row for each period. Start here

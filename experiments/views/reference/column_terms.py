@@ -126,6 +126,8 @@ SYNONYMS = {
     "probably better": "likely better",
     "no answers": "total outage",
     "doubled": "duplicated",
+    "recovery phase": "calm",
+    "client node": "node",
     "outages": "outage",
     "responses/s": "throughput",
     "refused_share": "refused",

@@ -41,11 +41,13 @@ FURTHER_CONCEPTS: dict[str, str] = {
     "pattern": "A short sequence of faults, such as a failover, from which a hunt of real servers builds its runs.",
     "theme": "A set of adversaries that a hunt uses together in one run.",
     "calm": "The recovery phase at the end of a hunt's run, in which no new fault starts.",
-    "order": (
-        "An interleaving: the sequence in which messages arrive, timers fire and nodes restart. A hunt draws "
+    "order": "In files, options and JSON: an interleaving.",
+    "interleaving": (
+        "The sequence in which messages arrive, timers fire and nodes restart. A hunt draws "
         "interleavings at random, and `explore` tries all of them within bounds."
     ),
     "counterexample": "A run in which a check fails. A search shrinks it, and saves it as a finding.",
+    "trace": "The events that led to a failed check, or the spans of a request that `splitbrain trace` exports.",
     "shrinking": "Removing faults, operations and time from a counterexample for as long as it still fails.",
     "mystery": "An exercise that shows how a mutant fails, and asks you to name its bug.",
     # replication

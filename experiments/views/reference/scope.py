@@ -9,7 +9,7 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.experiments.define.spec.catalogue import experiment_file, names_of_experiments
+from splitbrain.experiments.define.spec.catalogue import CATALOG, experiment_file, names_of_experiments
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.load import load_spec, spec_of
@@ -52,7 +52,8 @@ def scope_of(name: str) -> Scope:
     A few names, such as `outbox`, belong to both a system and an experiment. The scope then covers both.
     """
     scope = _of_system(name) if name in SYSTEMS else Scope(set(), set(), set())
-    path = experiment_file(Path(name))
+    # A user's file that is named like a system, such as the program `etcd`, is not meant.
+    path = CATALOG / f"{name}.yaml" if name in SYSTEMS else experiment_file(Path(name))
     if os.path.isfile(path):
         _add_files(scope, _files_of(path))
     elif name not in SYSTEMS:

@@ -2,7 +2,7 @@
 
                      raft                                dynamo
     without a fault  answers take 180 ms                 answers take 2 ms
-    process killed   no answers for 2 s (74 failed)      no harm
+    process killed   outage for 2 s (74 failed)          no impact
 
 A *failure* is a scenario with faults. It may be tried at several *places*, such as each region.
 

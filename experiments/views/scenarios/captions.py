@@ -1,7 +1,7 @@
 """The captions of a cell: its one or two worst facts, which stand beside a strip or under a chart.
 
     the cell                                                    beside a strip
-    no answers in eu for 3 s (180 failed); 2 slow, up to 1 s    eu down 3 s (180)
+    outage in eu for 3 s (180 failed); 2 slow, up to 1 s        eu down 3 s (180)
     answers: us 2 ms, eu 943 ms; 50% of reads stale (70)        eu slow 943 ms, 50% stale
 
 The number in brackets is that of all failed and refused requests.

@@ -78,7 +78,7 @@ def test_a_wrong_await_is_an_error_of_its_line(record, tmp_path):
 
 def test_a_mistake_without_an_error_gets_a_warning(tmp_path):
     (problem,) = load_spec(experiment(tmp_path, "pass", "def check_with_peer(self, peers): assert False")).of_code
-    assert problem.message.startswith("Own.check_with_peer is no invariant")
+    assert problem.message.startswith("Own.check_with_peer is not an invariant")
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ def values_in(text):
 
 
 def test_only_what_a_title_leaves_unsaid_gets_a_line():
-    titles = ["common settings", "ship", "nodes=5", "main", "dynamo"]
+    titles = ["usual settings", "ship", "nodes=5", "main", "dynamo"]
     nodes = Setting("cluster.nodes", "nodes", ("3", "5", "5", "3", "3"))
     reads = Setting("system.raft.reads", "reads", ("lease", "log", "lease", "lease", "-"))
     assert setting_notes(titles, [nodes, reads], ["nodes=3", "reads=lease"]) == [

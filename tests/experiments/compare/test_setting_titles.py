@@ -53,7 +53,7 @@ def test_a_setting_that_follows_from_a_product_is_left_out():
 def test_with_three_settings_a_title_has_only_the_unusual_ones():
     usual = {"u": "1", "v": "1", "w": "1"}
     names = name_designs([design(usual | change) for change in ({"u": "2"}, {}, {"v": "3"}, {"w": "4"})])
-    assert names.titles == ("u=2", "common settings", "v=3", "w=4")
+    assert names.titles == ("u=2", "usual settings", "v=3", "w=4")
     assert names.usual == ("u=1", "v=1", "w=1")
 
 

@@ -134,14 +134,14 @@ def story(tmp_path):
 
 def test_a_double_charge_shows_the_expired_lease_and_both_charges(story):
     told = story(PAYMENTS)
-    (first_ms,) = re.findall(r"acquire\(last\) => held\[last]=([\d.]+) ms; answers api1: ok", told)
+    (first_ms,) = re.findall(r"acquire\(last\) => held\[last]=([\d.]+) ms; responds to api1: ok", told)
     (again_ms,) = re.findall(rf"([\d.]+) ms api1 -> lock1: acquire\(last\) => \S+ ms \(was {first_ms} ms\)", told)
     assert float(again_ms) >= float(first_ms)
     assert told.count("api1 -> bank1: charge(last)") == 2
     assert re.search(
         r"ASSERTION FAILS: last was charged twice This is false: count == 1 count = 2 Not shown: \d+ other steps", told
     )
-    assert "order" not in told
+    assert not re.search("order|interleaving", told)
 
 
 def test_an_order_is_told_whole_with_its_lost_write_and_its_duplicates(story):

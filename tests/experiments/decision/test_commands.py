@@ -95,6 +95,12 @@ def test_lines_that_compare_designs_or_expect_a_failure_make_no_decision(run):
     assert "decision" not in said.document
 
 
+def test_a_design_without_objectives_is_not_declared_the_winner(run):
+    said = run("--json", expect=["slow: latency_p50_ms < 1ms"])
+    assert said.code == 1
+    assert "decision" not in said.document
+
+
 def test_a_group_that_lacks_a_run_has_no_decision(run, tmp_path):
     first = run("--json", repeat=2).document["runs"][0]["run"]
     assert splitbrain("rm", first, "--yes", store=tmp_path / "runs").code == 0

@@ -29,7 +29,7 @@ PARTS = {
     "example.item": ["record"],
     "loss.item": ["order"],
     "example.kind": ["lost", "doubled"],
-    "loss.fate": ["lost", "doubled", "overwritten"],
+    "loss.fate": ["lost", "duplicated", "overwritten"],
     "service": ["db"],
     "check": ["linearizable"],
     "noun": ["check", "expectation"],

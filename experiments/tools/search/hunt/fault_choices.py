@@ -95,7 +95,7 @@ def fault_choices(
         topology = topology_of(file)
         assert topology is not None
         if file.duration < MS:
-            raise BadRequest("faults are drawn in whole milliseconds; make the duration 1ms at least")
+            raise BadRequest("faults are drawn in whole milliseconds; make the duration at least 1ms")
         support, words = FaultSupport(SIMULATOR, systems_of(file), topology), _words(targets, topology)
         by_fault = {}
         for fault in (fault for fault in drawn_faults() if faults is None or fault in faults):
