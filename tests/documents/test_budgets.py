@@ -31,8 +31,8 @@ def generated_words(page):
     [
         pytest.param([ROOT / "README.md"], written_words, 900, id="readme"),
         pytest.param(FIRST_PAGES, written_words, 9_000, id="first-pages"),
-        pytest.param(MANUAL, written_words, 66_000, id="written"),
-        pytest.param(MANUAL, generated_words, 60_000, id="generated"),
+        pytest.param(MANUAL, written_words, 65_000, id="written"),
+        pytest.param(MANUAL, generated_words, 58_000, id="generated"),
     ],
 )
 def test_the_pages_stay_within_their_budget(pages, count, budget):
