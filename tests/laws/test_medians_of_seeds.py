@@ -129,4 +129,4 @@ def assert_medians_of_outage(stated, of_seeds, runs, text):
         assert [sum(time.failed) for time in worst] == [max(failed)]
     else:
         assert not worst
-    assert not worst or f"{words_of_worst(of_seeds, runs)}no " in text
+    assert not worst or f"{words_of_worst(of_seeds, runs)}outage" in text

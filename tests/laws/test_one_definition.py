@@ -36,7 +36,6 @@ ROW_TITLES = {  # on the screen of one or two designs
     "max latency": "latency_max_ms",
     "longest outage": "longest_outage_ms",
     "stale reads": "stale_reads_share",
-    "longest without answers": "longest_outage_ms",
 }
 
 

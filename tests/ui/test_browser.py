@@ -42,7 +42,7 @@ def test_the_keyboard_filters_chooses_tags_and_compares(visit, swept):
     page.keyboard.type("/raft fsync=4ms")
     wait_for_rows(page, 2)
     press(page, "ArrowDown Space ArrowDown Space t ! Enter")
-    page.wait_for_selector(".toast:has-text('is no tag')")
+    page.wait_for_selector(".toast:has-text('is not a valid tag')")
     press(page, "Backspace x Enter")
     page.wait_for_selector("option:text-is('x (2)')", state="attached")
     press(page, "Tab Tab Enter")

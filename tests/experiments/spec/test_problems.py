@@ -183,7 +183,7 @@ WRONG = [
     Wrong("expect", "['latency_p99_ms[op=raed] <= 5s']", 8, "expect[0]", "did you mean read?"),
     Wrong("expect", "['naive: availability >= 5%']", 8, "expect[0]", "there is no variant 'naive'"),
     Wrong("chaos", "[{at: 1s, crash: {nodes: n1 n2}}]", 6, "chaos[0].crash.nodes", "as a list: [n1, n2]"),
-    Wrong("expect", "[keys_moved >= 1, deaths_false == 0]", 8, "expect[1]", "raft has no deaths_false"),
+    Wrong("expect", "[elections >= 1, deaths_false == 0]", 8, "expect[1]", "raft has no deaths_false"),
     Wrong("expect", "[linearisable is valid]", 8, "expect[0]", "did you mean linearizable?"),
     # names that refer to nothing
     Wrong(
