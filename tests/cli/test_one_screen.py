@@ -423,7 +423,7 @@ def test_many_variants_begin_with_what_the_file_is_about_and_say_the_rest_once(t
     assert "\nclaims: 2 of 2 statements hold\n" in out
     assert "4 of 4 designs meet the expectations" in out
     assert "expectations passed" not in out
-    assert not re.search("it responds|it has a median|it is busy", out)
+    assert not re.search("it answers|it is busy", out)
 
 
 def test_a_claim_that_does_not_hold_is_named_however_full_the_screen_is(tmp_path):
