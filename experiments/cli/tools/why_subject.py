@@ -93,7 +93,8 @@ def _subject(plan: Plan, cell: HarmCell, file: Path | None, sets: Mapping[str, s
     title = design_of(plan)
     if scenario := scenario_of(plan):
         title += f", {title_at(row_title([plan]), scenario.place)}"
-        title += f" (not all of its {scenario.places_in_all:,} targets were tried)" * bool(scenario.places_in_all)
+        if scenario.places_in_all:
+            title += f" (not all of its {scenario.places_in_all:,} targets were tried)"
     if reason := why_no_changes(plan):
         return Subject(title, cell, None, reason, plan=None if why_not_repeatable(plan) else plan)
     # A stored run's copy must not be a link, as in `plans_of`.

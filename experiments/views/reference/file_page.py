@@ -1,11 +1,10 @@
 """docs/reference/file.md: the experiment file, key by key, from the models that read it."""
 
-import re
-
 from splitbrain.experiments.define.spec.file_model import FileModel
 from splitbrain.experiments.define.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.define.spec.points import FIXED
 from splitbrain.experiments.define.spec.schedule import chaos_model, step_model
+from splitbrain.experiments.define.spec.setting_text import type_name
 from splitbrain.experiments.define.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.views.reference import glossary
@@ -24,19 +23,6 @@ EXAMPLES = {
     "sequence": "[{wait: 1s}, {crash: {nodes: n1}, for: 2s}]",
 }
 """Values of the keys whose shape their type does not show."""
-
-_SHORT_TYPES = {
-    r"a range of times such as .*": "time range",
-    r"a time such as 150ms or 2s": "time",
-    r"a (share|percentage) such as 5%": "percentage",
-    r"a bandwidth such as .*": "bandwidth",
-    r"a profile, round trips .*": "see below",
-    r"a whole number": "integer",
-    r"true or false": "boolean",
-    r"a (text|string)": "string",
-    r"^an? ": "",
-}
-"""A pattern in the allowed values -> its short form. The page defines the types that have a unit."""
 
 CHOICES = {
     "system": "a name and its settings",
@@ -74,14 +60,8 @@ def _keys(model: type[FileModel]) -> str:
     for key, allowed, default, purpose in model_rows(model):
         shown = {"required": "required", "none": ""}.get(default, f"`{default}`")
         example = f". Example: `{EXAMPLES[key]}`" if key in EXAMPLES else ""
-        rows.append((f"`{key}`", purpose + example, _short_type(CHOICES.get(key, allowed)), shown))
+        rows.append((f"`{key}`", purpose + example, type_name(CHOICES.get(key, allowed)), shown))
     return table(("key", "meaning", "type", "default"), rows)
-
-
-def _short_type(allowed: str) -> str:
-    for pattern, short in _SHORT_TYPES.items():
-        allowed = re.sub(pattern, short, allowed)
-    return allowed
 
 
 def _words(list_name: str, heading: str) -> str:

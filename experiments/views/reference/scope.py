@@ -65,18 +65,19 @@ def scope_of(name: str) -> Scope:
 
 def parts_of(path: Path) -> list[Term]:
     """The built-in systems, workloads, faults and checkers that an experiment uses. Raises InvalidFile."""
-    files = _files_of(path)
-    scope = Scope(set(), set(), set())
-    _add_files(scope, files)
+    systems: set[str] = set()
+    workloads: set[str] = set()
     faults: set[str] = set()
     checkers: set[str] = set()
-    for file in files:
+    for file in _files_of(path):
+        systems.update(system.name for system in systems_of(file).values())
+        workloads.update(workload.name for workload in workloads_of(file))
         for _, step in every_step(schedule_of(file)):
             faults.update(chosen(step, FAULTS))
         checkers.update(split_check_name(check)[0] for check in checks_of(file))
     return [
-        *glossary.systems(scope.systems),
-        *glossary.workloads(scope.workloads),
+        *glossary.systems(systems),
+        *glossary.workloads(workloads),
         *glossary.faults(faults),
         *glossary.checkers(checkers),
     ]
