@@ -32,21 +32,17 @@ SIDE_BY_SIDE = $(SUBMAKE) --jobs=3 --keep-going
 # Each worker of pytest collects all tests, so more than eight gain little.
 JOBS = $$($(BIN)/python -c 'from splitbrain.cluster.available_cores import cores; print(min(cores(), 8))')
 LINTS = lint-python lint-js-and-c lint-imports lint-types
-TEST_PARTS = test-ray test-sim $(LINTS)
+PARTS = test-ray test-sim $(LINTS)
 PASSED = .venv/passed
-FAILED_PARTS = $(filter-out $(shell ls $(PASSED)),$(TEST_PARTS))
+FAILED_PARTS = $(filter-out $(shell ls $(PASSED)),$(PARTS))
 # For pytest, as in `make test OPTIONS=--random-order`.
 OPTIONS =
-SELECT = not long
-RAY_JOBS = 2
-ROTATION := $(shell git rev-list --count HEAD 2>/dev/null || echo 0)
-# The options that select tests for $(1) seconds of tests/costs.txt.
-rotate = --rotation $(ROTATION) --budget-seconds $(1)
-# A rotation puts the required files first, and all workers should begin with those.
-FILES_IN_ORDER = --dist loadfile --no-loadscope-reorder
-# When the optional tests of test-ci end, in seconds since 1970.
-DEADLINE := $(shell expr $$(date +%s) + 20 \* 60)
-# For test-rest, as in FOLDERS="tests/cli tests/experiments/compare".
+# What `make test` runs. The other two targets call it with other values.
+SELECT = not slow and (smoke or not costly)
+EXAMPLES = few
+RAY_JOBS = 0
+WITH_EXAMPLES = SPLITBRAIN_EXAMPLES=$(or $(SPLITBRAIN_EXAMPLES),$(EXAMPLES))
+# For test-slow, as in FOLDERS="tests/cli tests/experiments/compare".
 FOLDERS =
 WRONG_FOLDERS = $(filter-out $(filter tests tests/% ./tests/% $(CURDIR)/tests/%,$(wildcard $(FOLDERS))),$(FOLDERS))
 # pytest exits with 5 if it has selected nothing, and many folders have no test on Ray.
@@ -59,8 +55,8 @@ STEPPER_SOURCES = cluster/processes/lockstep.c cluster/processes/preload.c $(she
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help install setup demo quick test test-ci test-all test-rest test-sim test-ray test-slice test-long costs lint format docs site claims release clean
-.PHONY: test-parts clang-tidy $(LINTS)
+.PHONY: help install setup demo test test-ci test-slow lint format docs site claims release clean
+.PHONY: test-parts test-sim test-ray clang-tidy $(LINTS)
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
 
@@ -159,54 +155,35 @@ format: setup ## format Python, JavaScript and C as `make lint` expects
 	$(BIN)/python $(LINT)/check.py --format
 
 # A failed command would leave the last line to make, hence `error`.
-test: test-parts ## lint, types, the cheap tests and the smoke tests
+test: test-parts ## lint, types and the fast tests: about 4 minutes
 	$(if $(FAILED_PARTS),$(error FAILED: $(FAILED_PARTS); the errors are above))
-	@echo "all passed: $(TEST_PARTS)"
+	@echo "all passed: $(PARTS)"
 
-# Runs on Ray mostly wait. They are in real time, so all else is nice to them.
-# The timeout is for new tests, which count as cheap until their time is recorded.
+test-ci: ## the same with clang-tidy and all tests that are not slow: about 25 minutes
+	@$(SUBMAKE) test PARTS="$(PARTS) clang-tidy" SELECT="not slow" EXAMPLES=normal RAY_JOBS=2
+
+test-slow: ## the slow tests, or those in FOLDERS="tests/cli tests/ui": up to 2 hours
+	$(if $(WRONG_FOLDERS),$(error no such folder of tests: $(WRONG_FOLDERS); name one like tests/experiments/metrics))
+	@$(SUBMAKE) test PARTS="test-ray test-sim" SELECT=slow EXAMPLES=normal RAY_JOBS=2
+
 test-parts: setup
 	@rm -rf $(PASSED) && mkdir $(PASSED)
-	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) $(TEST_PARTS:%=$(PASSED)/%) SELECT="not long and not costly" RAY_JOBS=0 \
-		SIM_OPTIONS=--timeout=180 || true
+	@$(SIDE_BY_SIDE) $(PARTS:%=$(PASSED)/%) || true
 
-$(TEST_PARTS:%=$(PASSED)/%): $(PASSED)/%: %
+$(PARTS:%=$(PASSED)/%): $(PASSED)/%: %
 	@touch $@
 
-test-ci: setup ## what CI adds to test: clang-tidy, the core, the releases, and other tests in rotation
-	@echo "to repeat these tests: make test-ci ROTATION=$(ROTATION)"
-	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) test-ray test-sim clang-tidy SELECT="(costly or long)" \
-		SIM_OPTIONS="$(call rotate,1200) --deadline $(DEADLINE) $(FILES_IN_ORDER)" \
-		RAY_OPTIONS="$(call rotate,600) --deadline $(DEADLINE)"
+# Runs on Ray mostly wait. They are in real time, so all else is nice to them.
+test-sim: setup
+	@$(WITH_EXAMPLES) $(NICE) $(BIN)/pytest -n $(JOBS) --dist worksteal -m "not ray and $(SELECT)" \
+		$(OPTIONS) $(FOLDERS) $(ALLOW_NO_TESTS)
 
-test-all: setup ## lint and every test: many hours
-	@$(SIDE_BY_SIDE) $(TEST_PARTS) clang-tidy SELECT="(long or not long)"
-
-test-rest: setup ## the costly tests, or those in FOLDERS="tests/cli tests/ui"
-	$(if $(WRONG_FOLDERS),$(error no such folder of tests: $(WRONG_FOLDERS); name one like tests/experiments/metrics))
-	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) test-ray test-sim SELECT="costly and not long"
-
-test-sim: setup ## the tests that start no Ray, except the long ones
-	@$(NICE) $(BIN)/pytest -n $(JOBS) --dist worksteal -m "not ray and $(SELECT)" $(SIM_OPTIONS) $(OPTIONS) $(FOLDERS) $(ALLOW_NO_TESTS)
-
-test-ray: setup ## the tests on Ray, except the long ones; their output comes at the end
+# The output comes at the end, so that it is not mixed with that of test-sim.
+test-ray: setup
 	@output=$$(mktemp); \
-	$(BIN)/pytest -n $(RAY_JOBS) $(FILES_IN_ORDER) -m "ray and $(SELECT)" $(RAY_OPTIONS) $(OPTIONS) $(FOLDERS) \
+	$(WITH_EXAMPLES) $(BIN)/pytest -n $(RAY_JOBS) --dist loadfile -m "ray and $(SELECT)" $(OPTIONS) $(FOLDERS) \
 		>$$output 2>&1 $(ALLOW_NO_TESTS); failed=$$?; \
 	cat $$output; rm $$output; exit $$failed
-
-quick: lint-python ## ruff, and the cheap tests of protocols, faults and checkers
-	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n $(JOBS) -m "not long and not ray and not costly" tests/actors tests/chaos tests/experiments/checkers
-
-test-slice: setup ## some of the long tests, in rotation: usually ten minutes
-	@echo "to repeat these tests: make test-slice ROTATION=$(ROTATION)"
-	@$(SIDE_BY_SIDE) test-ray test-sim SELECT=long OPTIONS="$(call rotate,600) $(OPTIONS)"
-
-test-long: setup ## the long searches, and all properties with new examples
-	@SPLITBRAIN_EXAMPLES=search $(SIDE_BY_SIDE) test-ray test-sim SELECT="(long or hypothesis)"
-
-costs: setup ## measure the tests of test-sim, for tests/costs.txt
-	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -n 2 --dist loadfile -m "not long and not ray" --record-costs $(OPTIONS)
 
 docs: setup ## write the documents that are made from the code
 	$(BIN)/python -m splitbrain.experiments.views.reference.documents

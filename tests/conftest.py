@@ -13,20 +13,20 @@ import hypothesis
 import pytest
 from support.chromium import started_chromium
 from support.fabrics.runs import Ended, RunOn, entries_of
+from support.search import EXAMPLES
 
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import Setup, load_fabric
 from splitbrain.experiments.run.collecting import COLLECT_AFTER
 
-pytest_plugins = [f"support.suite.{name}" for name in ("costs", "rotation", "deadline", "isolation", "tiers")]
+pytest_plugins = ["support.suite.isolation", "support.suite.tiers"]
 
 # A busy machine is no failure, hence no deadlines. CI tries the same examples each time, so that a red run is
-# the change's doing. `make test`, `test-ci` and `test-rest` try fewer than the default of 100; `test-long`
-# searches further, with examples of its own.
-hypothesis.settings.register_profile("same", deadline=None, derandomize=True)
+# the change's doing. `make test` tries fewer than the default of 100, and a search tries new ones.
+hypothesis.settings.register_profile("normal", deadline=None, derandomize=True)
 hypothesis.settings.register_profile("few", deadline=None, derandomize=True, max_examples=15)
-hypothesis.settings.register_profile("search", deadline=None)
-hypothesis.settings.load_profile(os.environ.get("SPLITBRAIN_EXAMPLES", "same"))
+hypothesis.settings.register_profile("search", deadline=None, derandomize=False)
+hypothesis.settings.load_profile(EXAMPLES)
 
 os.environ.pop("COLUMNS", None)  # set by pytest-xdist: tables are as wide with as without it
 os.environ.pop("SPLITBRAIN_STORE", None)  # tests must neither read nor fill the store of whoever runs them
@@ -49,7 +49,7 @@ def pytest_collection() -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Spare `make test-ray` the import of hundreds of files without a test on Ray."""
+    """Spare the session on Ray the import of hundreds of files without a test on Ray."""
     if config.option.markexpr.startswith("ray and ") and collection_path.match("test_*.py"):
         return None if RAY_USE.search(collection_path.read_text()) else True
     return None
@@ -57,7 +57,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     if item.get_closest_marker("ray") and not RAY_USE.search(item.path.read_text()):
-        raise pytest.UsageError(f"`make test-ray` would miss {item.nodeid}: see RAY_USE in tests/conftest.py")
+        raise pytest.UsageError(f"The Makefile would miss {item.nodeid}: see RAY_USE in tests/conftest.py")
 
 
 def pytest_collection_finish() -> None:

@@ -2,6 +2,7 @@
 
 import ast
 
+import pytest
 from support.command import ROOT
 
 
@@ -20,6 +21,7 @@ def hidden_names(kind):
             yield from (part for part in ast.walk(annotation) if isinstance(part, ast.Name) and part.id in later)
 
 
+@pytest.mark.slow
 def test_no_member_hides_a_name_that_an_annotation_uses():
     hidden = [
         f"{path.relative_to(ROOT)}:{name.lineno}: {name.id}"

@@ -4,6 +4,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 
 from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
@@ -22,6 +23,7 @@ def test_a_window_of_writes_is_answered() -> None:
     assert loop.nodes[3].actor.serial > 100
 
 
+@pytest.mark.costly
 def test_writes_to_many_groups_are_answered() -> None:
     servers = (ActorSpec(MultiRaft, MultiRaftSettings(groups=10)),) * 3
     setup = load.setup("t", (*servers, ActorSpec(groups.Spread, load.WindowSettings(window=4))), servers=3)
@@ -53,6 +55,7 @@ def counting(setup: Setup, counts: Counter[type]) -> Setup:
     return replace(setup, actors=servers)
 
 
+@pytest.mark.costly
 def test_the_bare_loop_that_a_raft_is_held_against_handles_the_same_mix_of_messages() -> None:
     """Else a ratio of messages a second would compare different work."""
     setup, in_sim, in_bare = load.raft(5, window=8), Counter[type](), Counter[type]()

@@ -33,6 +33,8 @@ def check(tmp_path):
     return run
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("path", "text", "errors"),
     [
@@ -49,6 +51,8 @@ def test_a_bad_new_file_fails(check, path, text, errors):
     assert all(error in output for error in (path, *errors)), output
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("path", "text"),
     [(SCRIPT, "function open( ) { count+=1; html(document.title) }"), (HEADER, "int  next(void) {return ++count;}")],

@@ -70,6 +70,7 @@ def test_a_plain_write_is_recognised(code: str, count: int) -> None:
     assert list(plain_writes(ast.parse(f"def save(): {code}"))) == ["save"] * count
 
 
+@pytest.mark.costly
 def test_no_other_function_writes_a_file_in_place() -> None:
     allowed = {place for places in ALLOWED.values() for place in places}
     folders = tuple(place for place in allowed if place.endswith("/"))

@@ -82,6 +82,7 @@ LISTED = {
 """folder -> the files that its table lists, and those that lead to the rest."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", LISTED)
 def test_every_file_is_in_its_table(folder):
     there = {path.relative_to(ROOT).as_posix() for path in (ROOT / folder).rglob("*.py") if path.stem != "__init__"}

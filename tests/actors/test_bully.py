@@ -112,6 +112,7 @@ def test_no_two_servers_and_no_two_incarnations_begin_the_same_series(known, oth
     assert begun not in {one.new_series(other) for one in others}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "valid"), [(Bully, True), (RoundsForgotten, False)])
 def test_after_a_power_cut_no_round_has_a_second_leader(kind, valid):
     """The last leader stays down at first, so that another one is elected."""
@@ -195,6 +196,7 @@ def elect_under(director: Script, seconds: int = 4, seed: int = 1, kind=Bully, s
     )
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(5))
 def test_without_faults_the_highest_node_leads_and_no_other_ever_does(seed):
     run = elect_under(Script(), seed=seed)
@@ -211,6 +213,7 @@ def test_when_the_leader_crashes_the_next_highest_leads_until_it_is_back():
     assert [belief.node for belief in held] == [4, 3, 4]
 
 
+@pytest.mark.costly
 def test_a_partition_makes_two_leaders_of_one_election():
     """The split brain: both sides reach no quorum, and neither asks for one."""
     cut = (

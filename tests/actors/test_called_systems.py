@@ -26,6 +26,7 @@ class Front(Service):
         return await self.call("store", "write", key, value)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", PROTOCOLS)
 def test_a_service_reads_what_it_has_written(name):
     """One client, so that a read finds the last write of its key, or of any key with gossip."""

@@ -172,6 +172,7 @@ def test_a_fresh_process_does_not_inherit_the_time_out_of_the_one_that_it_replac
     assert node.emitted(Return) == [Return(1, "info", None, "timed-out")]
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**16), st.sampled_from([None, 30.0]))
 def test_what_is_due_is_due_to_the_operation_that_asked_for_it(seed, rate):
     """Whatever servers answer, in whatever order: an operation is given up after its own time-out, neither sooner nor

@@ -108,6 +108,7 @@ def check_sequences(kind, function, attempts, choose, *, servers, length):
     assert errors >= {"connection-refused", "connection-reset", "no-leader", "timed-out"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("kind", "function", "attempts", "servers", "length"),
     [
@@ -121,7 +122,7 @@ def test_a_command_fails_only_if_all_its_requests_were_refused(kind, function, a
     check_sequences(kind, function, attempts, "nearest", servers=servers, length=length)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("choose", ["nearest", "session"])
 @pytest.mark.parametrize("attempts", [1, 2])
 @pytest.mark.parametrize("function", ["read", "write"])

@@ -214,12 +214,14 @@ def refused_and_done(tmp_path: Path, kind: str, nodes: int, attempts: int) -> se
     return done & refused
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("attempts", [1, 3])
 @pytest.mark.parametrize(("kind", "nodes"), [("Plain", 1), ("Plain", 2), ("Replicated", 3)])
 def test_no_request_that_was_refused_is_ever_carried_out(tmp_path: Path, kind: str, nodes: int, attempts: int) -> None:
     assert not refused_and_done(tmp_path, kind, nodes, attempts)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("engine", [RunsEveryCopy, IgnoresIncarnations])
 def test_a_wrong_engine_carries_out_some(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, engine: type) -> None:
     monkeypatch.setattr(Service, "engine_type", engine)

@@ -60,6 +60,8 @@ def plain(tmp_path_factory):
     return digest_of(tmp_path_factory.mktemp("plain") / "store")
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(("outer", "kind"), [("def", "def"), ("def", "async def"), ("async def", "async def")])
 @pytest.mark.parametrize(("arguments", "read", "write"), CALLS)
 def test_a_decorator_may_pass_arguments_on_or_add_some(*, outer, kind, arguments, read, write, plain, tmp_path):

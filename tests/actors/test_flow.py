@@ -232,6 +232,7 @@ def test_what_is_spawned_at_a_crash_never_begins():
     assert (log, flows.alive) == ([], {})
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("caught", [False, True])
 def test_a_failed_call_leaves_nothing_to_the_garbage_collector(caught):
     flows = Flows(lambda _: None)

@@ -34,12 +34,14 @@ def heard_ms(run: Run) -> list[float]:
     return sorted(first.values())
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("style", ["push", "pull", "push-pull"])
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_everyone_hears_it(style: str, seed: int) -> None:
     assert len(heard_ms(spread(50, style, seed=seed))) == 50
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("nodes", [16, 64, 256])
 def test_a_push_reaches_everyone_in_about_log2_plus_ln_rounds(nodes: int) -> None:
     """Pittel, "On spreading a rumor", 1987: log2(n) + ln(n) + O(1) rounds; 5 more are allowed here."""
@@ -47,6 +49,7 @@ def test_a_push_reaches_everyone_in_about_log2_plus_ln_rounds(nodes: int) -> Non
     assert math.log2(nodes) / 2 < rounds < math.log2(nodes) + math.log(nodes) + 5
 
 
+@pytest.mark.costly
 def test_the_last_hear_it_sooner_by_pull_than_by_push() -> None:
     """From half of the nodes to all: the share that does not know is squared a round, not divided by e."""
 

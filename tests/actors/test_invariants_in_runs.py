@@ -26,6 +26,7 @@ def store(folder, method, body):
     return {"services": {"s": {"use": "store.py:Store"}}, "check": ["invariants"]}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("method", METHODS)
 @pytest.mark.parametrize(
     ("body", "code"),
@@ -35,6 +36,7 @@ def test_a_returned_list_is_a_violation_and_a_timer_is_an_error(method, body, co
     assert exit_code(tmp_path, "run", **store(tmp_path, method, body)) == code
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("method", "body", "code"),
     [*((method, "return sorted(self.data)", 1) for method in METHODS), (METHODS[1], "self.node.save(keys=1)", 3)],

@@ -1,6 +1,7 @@
 """The key-value state machine: what each function does, and that each command does it once."""
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.fake_node import command
@@ -46,6 +47,7 @@ def test_each_function_does_what_it_says(changes):
     assert machine.values == values
 
 
+@pytest.mark.costly
 @given(st.lists(st.tuples(st.integers(1, 3), CHANGES), max_size=12), st.data())
 def test_a_command_that_arrives_again_gets_its_answer_and_changes_nothing(sequence, data):
     """Exactly once: any of a process's earlier commands may come back, any number of times, anywhere."""

@@ -231,6 +231,7 @@ FAULTS = st.builds(
 )
 
 
+@pytest.mark.costly
 @given(SETUPS, FAULTS)
 def test_no_handler_has_seen_an_operation_that_failed(setup, faults):
     run = simulate(setup, schedule(*faults))
@@ -239,6 +240,7 @@ def test_no_handler_has_seen_an_operation_that_failed(setup, faults):
     assert all(one.ended_ns - one.invoke_ns <= 300 * MS for one in run.recording.history)
 
 
+@pytest.mark.costly
 @given(SETUPS, FAULTS)
 def test_all_loops_refuse_alike(setup, faults):
     runs = [simulate(setup, schedule(*faults), loop_kind=kind, with_digest=True) for kind in (SimLoop, FastLoop)]

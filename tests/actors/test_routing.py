@@ -102,6 +102,7 @@ def server_regions(run, operations):
     return {None if one.server is None else run.topology.regions[one.server] for one in operations}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_twice_the_default_clients_change_no_operation(system):
     clients = plan_of(document(system, OUTAGE, cluster=regions(2))).workloads[0].settings["clients"]
@@ -111,6 +112,7 @@ def test_twice_the_default_clients_change_no_operation(system):
     assert first == second
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("victim", ["n1", "n2", "n3"])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_crash_that_leaves_a_quorum_costs_one_timeout_and_an_election(system, victim):
@@ -118,6 +120,7 @@ def test_a_crash_that_leaves_a_quorum_costs_one_timeout_and_an_election(system, 
     assert all(map(is_answered, between(run, 6)))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("servers", [1, 2, 3])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_another_server_never_switches_failover_off(system, servers):
@@ -131,6 +134,7 @@ def test_clients_go_to_the_next_region_and_return(system):
     assert [server_regions(run, between(run, *span, EU)) for span in spans] == [{EU}, {US}, {EU}]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("failover", "step", "share"), [("region", OUTAGE, 0), ("region", "n5", 1), ("never", "n5", 0.5)]
 )
@@ -169,6 +173,7 @@ def test_clients_reach_every_server_unless_the_system_redirects(system, servers)
     assert min(counts.values()) > max(counts.values()) / 2
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("choose", "count"), [("leader", 1), ("nearest", 2), ("session", 2), ("spread", 6)])
 @pytest.mark.parametrize("system", ["dynamo", "own"])
 def test_a_choice_means_the_same_for_each_system(system, choose, count):
@@ -188,6 +193,7 @@ def test_a_session_that_changes_its_server_gets_a_new_process(workload):
     assert len(servers) < 50
 
 
+@pytest.mark.costly
 def test_overlapping_quorums_give_no_stale_read_of_a_register_with_siblings():
     file = document("dynamo", cluster=regions(), keys=2) | {"expect": ["stale_reads_share == 0"]}
     assert not try_document(file).violated

@@ -83,6 +83,7 @@ def test_what_can_change_is_named_with_what_to_write_instead(base: type, annotat
     assert list(changing(kind)) == [says]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_no_system_passes_on_what_can_change(name: str) -> None:
     system = SYSTEMS[name]

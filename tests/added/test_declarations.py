@@ -75,6 +75,7 @@ def problems_of(file: Path, fabric: str = "sim") -> list[tuple[int, str]]:
     return []
 
 
+@pytest.mark.costly
 def test_a_third_fabric_runs_a_file_and_nothing_promises_the_same_run(tmp_path):
     run = splitbrain.run(file_of(RAFT, CRASH), fabric="reseeded", store=tmp_path).runs[0]
     assert run.verdicts["linearizable"].valid is True
@@ -138,6 +139,7 @@ def test_a_users_fault_is_supported_by_the_name_of_its_class(fault, refused):
     assert len(problems_of(file_of(SERVER, f"[{{at: 1s, fault: own.py:{fault}, with: {{nodes: n1}}}}]"))) == refused
 
 
+@pytest.mark.costly
 def test_a_hunt_draws_only_schedules_that_validate():
     chaos = "{mixes: [standard], steps: [{every: 500ms, pause: {nodes: leader of db}, for: 100ms}]}"
     swarm, steps = swarm_of(file_of(BOTH, chaos)), 0
@@ -149,6 +151,7 @@ def test_a_hunt_draws_only_schedules_that_validate():
     assert steps > 15
 
 
+@pytest.mark.costly
 def test_nothing_promises_the_same_run_of_a_system_that_is_not_repeatable(tmp_path):
     file = file_of(SERVER, CRASH, "crash_points: all\n")
     said = called("run", file, store=tmp_path)
@@ -165,6 +168,7 @@ def test_nothing_promises_the_same_run_of_a_system_that_is_not_repeatable(tmp_pa
     assert "Run its plan again; the result may differ" in Path("page.html").read_text()
 
 
+@pytest.mark.costly
 def test_a_hunt_saves_a_failure_of_such_a_system_without_shrinking_it(tmp_path):
     said = called("hunt", file_of(SERVER, "standard"), "--until-found", "--runs", 3, "--jobs", 1, store=tmp_path)
     assert said.code == 1
@@ -172,6 +176,7 @@ def test_a_hunt_saves_a_failure_of_such_a_system_without_shrinking_it(tmp_path):
     assert "replay" not in said.out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("line", "message"),
     [

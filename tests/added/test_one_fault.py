@@ -4,6 +4,8 @@ import json
 import subprocess
 import sys
 
+import pytest
+
 PROGRAM = """
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.link_fault import LinkFault
@@ -41,6 +43,7 @@ FILE = {
 }
 
 
+@pytest.mark.costly
 def test_a_hunt_draws_it_and_tries_orders_for_it(tmp_path):
     (tmp_path / "added.yaml").write_text(json.dumps(FILE))
     (tmp_path / "added.py").write_text(PROGRAM)

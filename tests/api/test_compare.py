@@ -8,6 +8,8 @@ from support.command import splitbrain as command
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 EXPERIMENT = {
     "name": "disks",
     "cluster": {"regions": {"us-east-1": 3}},

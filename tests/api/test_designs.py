@@ -55,6 +55,7 @@ def test_a_column_of_a_check_or_an_expectation_says_that_it_counts_failures(tmp_
     assert not any(name.startswith("expect") for name in frame)
 
 
+@pytest.mark.costly
 def test_a_selection_is_compared_as_the_command_does(store):
     comparison = splitbrain.compare(load_runs(where="cluster.fsync>0", store=store))
     assert comparison.text().split() == called("compare", "--where", "cluster.fsync>0", store=store).out.split()

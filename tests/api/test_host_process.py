@@ -20,12 +20,13 @@ def changes(fabric, folder):
     return json.loads(done.stdout)
 
 
+@pytest.mark.slow
 @skip_without("linux")
 def test_no_call_changes_the_process(tmp_path):
     assert changes("sim", tmp_path) == {}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.ray
 @skip_without("linux")
 def test_a_run_on_ray_leaves_only_what_ray_needs(tmp_path):
@@ -34,6 +35,7 @@ def test_a_run_on_ray_leaves_only_what_ray_needs(tmp_path):
     }
 
 
+@pytest.mark.costly
 def test_two_experiments_each_import_the_module_beside_their_file(tmp_path):
     service = "class Store(Service):\n    def on_get(self, key):\n        return beside.ANSWER\n"
     for answer in (1, 2, 1):
@@ -63,6 +65,7 @@ class Store(Service):
 """
 
 
+@pytest.mark.costly
 def test_calls_return_the_same_classes_until_an_imported_module_is_edited(tmp_path):
     (tmp_path / "store.py").write_text(EMITTING)
     (tmp_path / "beside.py").write_text("ANSWER = 1")

@@ -15,6 +15,8 @@ from support.stores.damage import without_checksums
 import splitbrain
 from splitbrain import StoreError, load_run, load_runs
 
+pytestmark = pytest.mark.costly
+
 SMALL = {
     "name": "small",
     "cluster": {"nodes": 3},
@@ -107,6 +109,7 @@ def test_load_run_refers_a_group_to_load_runs(tmp_path):
         load_runs("nope", store=tmp_path)
 
 
+@pytest.mark.slow
 def test_no_member_of_the_result_imports_the_users_files(tmp_path):
     home, mark = shutil.copytree(ROOT / "tests/experiments/store/own", tmp_path / "files"), tmp_path / "mark"
     for file in home.glob("*.py"):

@@ -77,6 +77,7 @@ def test_help_texts_and_messages_suggest_no_private_class():
     assert [line for line in shown if in_a_string.search(line)] == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", MODULES)
 def test_each_public_name_loads_and_is_documented(name):
     module = import_module(name)
@@ -122,6 +123,7 @@ def test_the_reference_lists_the_methods_that_the_guides_override():
     assert {"Raft.propose", "Workload.final_calls"} <= listed
 
 
+@pytest.mark.costly
 def test_a_file_may_import_all_names_at_once(tmp_path):
     code = "from splitbrain.nodes import *\nfrom splitbrain.faults import *\n\nclass Mine(Raft):\n    pass\n"
     (tmp_path / "mine.py").write_text(code)

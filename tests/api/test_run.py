@@ -42,6 +42,7 @@ def test_a_mapping_is_an_experiment(runs: splitbrain.Runs) -> None:
     assert all(run.metrics["ok"] > 0 for run in runs.runs)
 
 
+@pytest.mark.costly
 def test_a_file_its_plan_and_its_run_are_the_same_experiment(tmp_path: Path) -> None:
     path = tmp_path / "small.yaml"
     path.write_text(json.dumps(SMALL))  # JSON is YAML too
@@ -59,6 +60,7 @@ def _digest(run: splitbrain.Run) -> str | None:
     return run.stored.summary.digest if run.stored.summary else None
 
 
+@pytest.mark.costly
 def test_histories_events_and_seconds_are_relations_that_know_their_run(runs: splitbrain.Runs) -> None:
     history = runs.history()
     assert {"run", "variant", "seed", "function", "outcome"} <= set(history.columns)
@@ -103,6 +105,7 @@ def test_a_run_is_loaded_by_any_of_its_names(runs: splitbrain.Runs, store: Path)
         splitbrain.load_run("nope", store=store)
 
 
+@pytest.mark.costly
 def test_what_may_be_set_beside_the_experiment(tmp_path: Path) -> None:
     changed = splitbrain.run(
         SMALL, store=tmp_path, seed=3, repeat=2, duration="2s", sets={"cluster.nodes": "5", "workload.register.keys": 2}
@@ -152,6 +155,7 @@ def test_a_claim_that_is_not_as_declared_is_not_ok(tmp_path: Path) -> None:
     assert told.ok
 
 
+@pytest.mark.slow
 def test_the_example_of_the_docstring_runs(tmp_path: Path) -> None:
     """Both of its snippets, word for word, in a fresh process."""
     assert splitbrain.__doc__ is not None
@@ -177,6 +181,7 @@ def test_a_hunt_refuses_a_number_out_of_range(wrong, tmp_path):
         splitbrain.hunt("hunt-raft", store=tmp_path, **wrong)
 
 
+@pytest.mark.costly
 def test_a_hunt_refuses_a_mapping_and_takes_the_sets_of_run(tmp_path):
     with pytest.raises(BadRequest, match="write the mapping to a YAML file"):
         splitbrain.hunt(SMALL, store=tmp_path)

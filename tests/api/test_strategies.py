@@ -32,6 +32,7 @@ def fault_of(step):
     return name
 
 
+@pytest.mark.costly
 @FEW
 @given(strategies.scenarios(RAFT, cluster=strategies.clusters()) | strategies.scenarios(PAY, variant="fenced"))
 def test_a_drawn_experiment_runs(experiment):
@@ -66,7 +67,7 @@ def test_a_fault_beyond_the_model_is_drawn_only_on_request():
     assert fault_of(find(wipes, bool, settings=SEARCH)[0]) == "wipe"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_draws_shrink_to_the_simplest():
     crash = {"at": "0s", "crash": {"nodes": "n1"}, "for": "20ms", "allow_empty": True, "max_affected": "minority"}
     assert find(strategies.schedules(RAFT), bool, settings=SEARCH) == [crash]
@@ -76,6 +77,7 @@ def test_draws_shrink_to_the_simplest():
     assert find(strategies.clusters(), lambda cluster: "regions" in cluster, settings=SEARCH) == two
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("make", "message"),
     [
@@ -95,7 +97,7 @@ def test_a_wrong_argument_is_refused_at_once(make, message):
         make()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_only_this_module_needs_hypothesis():
     code = """
 import sys

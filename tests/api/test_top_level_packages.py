@@ -45,6 +45,7 @@ def test_a_program_imports_its_own_packages_with_these_names(has_init, tmp_path)
     assert done.returncode == 0, done.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("has_init", [True, False])
 def test_a_system_imports_such_a_package_from_beside_its_file(has_init, tmp_path):
     (project := tmp_path / "project").mkdir()

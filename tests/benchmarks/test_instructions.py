@@ -38,6 +38,7 @@ def mocks(tmp_path, monkeypatch):
     monkeypatch.setattr(instructions, "ROOT", package(tmp_path / "ours", 1100))
 
 
+@pytest.mark.costly
 def test_each_side_is_counted_with_its_own_code_on_one_core(mocks, tmp_path):
     cores = os.sched_getaffinity(0)
     said = splitbrain("bench", "instructions", "--small", "--baseline", package(tmp_path / "old", 1000), "--json")
@@ -49,6 +50,7 @@ def test_each_side_is_counted_with_its_own_code_on_one_core(mocks, tmp_path):
     assert os.sched_getaffinity(0) == cores
 
 
+@pytest.mark.costly
 def test_both_sides_run_the_files_of_the_baseline(mocks, tmp_path, monkeypatch):
     baseline = package(tmp_path / "old", 1000)
     for root in (instructions.ROOT, baseline):
@@ -76,7 +78,7 @@ def test_the_short_runs_are_a_valid_experiment(tmp_path):
     assert splitbrain("validate", file).code == 0
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(1800)
 @skip_without("valgrind")
 def test_the_same_code_takes_the_same_instructions(monkeypatch):

@@ -11,10 +11,12 @@ from splitbrain.benchmarks import BENCHES, SCALES, commands, load, run, sim_scal
 from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
 from splitbrain.cluster.journal import Journal
 
+pytestmark = pytest.mark.costly
+
 MARKS = {
     **dict.fromkeys(("dynamo", "faults", "groups", "log", "parity", "raft", "ray"), pytest.mark.ray),
     "sim": pytest.mark.smoke,
-    "instructions": [pytest.mark.long, pytest.mark.timeout(300), skip_without("linux", "valgrind")],
+    "instructions": [pytest.mark.slow, pytest.mark.timeout(300), skip_without("linux", "valgrind")],
     "programs": skip_without("virtual-time"),
     "servers": [pytest.mark.ray, skip_without("virtual-servers", "etcd", "redis", "postgres")],
     "sim --scale": skip_without("linux"),

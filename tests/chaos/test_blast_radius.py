@@ -1,5 +1,6 @@
 """The limit of a minority: no more than a minority is down at once, whatever faults meet, and nobody waits for ever."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.stage import Stage, crash, step
@@ -48,6 +49,7 @@ def most_away(stage: Stage) -> int:
     return most
 
 
+@pytest.mark.costly
 @given(st.lists(steps, min_size=2, max_size=6), st.integers(0, 99))
 def test_never_are_more_than_a_minority_away(steps: list[Step], seed: int):
     stage = Stage(*steps, seed=seed, servers=SERVERS).until(60)

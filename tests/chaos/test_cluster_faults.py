@@ -136,6 +136,7 @@ def members_of(run: Run) -> dict[int, int]:
 HOME = {0: 0, 1: 1, 2: 2, 3: 3}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("line", "members"),
     [
@@ -154,6 +155,7 @@ def test_a_store_serves_while_nodes_come_and_go(line, members):
     assert complaints(run, STRICT_PROMISES) == []
 
 
+@pytest.mark.costly
 def test_a_node_that_left_may_take_anothers_seat():
     """n4 goes for good; later it comes back in the place of n2, though it is a founder."""
     run = run_store(
@@ -165,6 +167,7 @@ def test_a_node_that_left_may_take_anothers_seat():
     assert complaints(run, STRICT_PROMISES) == []
 
 
+@pytest.mark.costly
 def test_a_node_that_left_says_so():
     run = run_store((1000, "remove_node", {"nodes": ["n4"]}, None))
     assert run.actor(0).record_of(3).place == LEFT

@@ -15,6 +15,7 @@ COMMANDS: list[Any] = [
 ]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("command", COMMANDS, ids=lambda command: next(iter(command)))
 def test_other_services_hear_nothing_of_a_command(command: dict[str, Any]) -> None:
     document = {

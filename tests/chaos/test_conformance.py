@@ -21,8 +21,9 @@ def test_every_fault_has_its_line_in_the_table():
     assert sorted(names(CASES)) == sorted(expected), "give each fault a Case in benchmarks/fault_effects.py"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("group", [ALONE, PROCESS, LOAD], ids=["alone", "process", "load"])
-@pytest.mark.parametrize("seed", [1, pytest.param(2, marks=pytest.mark.long)])
+@pytest.mark.parametrize("seed", [1, pytest.param(2, marks=pytest.mark.slow)])
 def test_faults_bite_and_heal_on_the_simulator(group, seed):
     outcomes = outcomes_of(group, "sim", seed=seed)
     judged(outcomes, "sim")

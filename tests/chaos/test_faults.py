@@ -42,6 +42,7 @@ def as_said(counts: list[int], expected: list[int]) -> bool:
     return all(abs(count - wanted) <= 2 for count, wanted in zip(counts, expected, strict=True))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("partition", "cut"),
     [
@@ -100,6 +101,7 @@ def trips_ms(run: Run, source: int, target: int, begin_ns: int, end_ns: int) -> 
     return sorted(trip_ns / MS for trip_ns, sent_ns in sent if begin_ns <= sent_ns < end_ns)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("direction", "slowed"),
     [("both", {(0, 1), (1, 0)}), ("out", {(0, 1)}), ("in", {(1, 0)})],

@@ -64,6 +64,7 @@ def test_a_step_after_several_begins_when_each_has_ended_once_more(seed):
     assert [begin_ns // MS - 1 for begin_ns, _ in spans(written)] == times_ms[1:-1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize(
     "steps",
@@ -116,6 +117,7 @@ def test_errors(steps, message):
         plan_of(document(steps))
 
 
+@pytest.mark.costly
 def test_a_hunt_takes_such_steps(tmp_path):
     steps = f"""{FIRST}, {{at: 3s, for: 1s, kill: hit by a}}, {{after: [a, b], for: 1s, crash: hit by a}},
         {{at: 1s, sequence: [{{name: b, pause: leader, for: 1s}}, {{kill: hit by b, for: 1s}}]}},

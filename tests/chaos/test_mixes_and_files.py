@@ -65,6 +65,7 @@ def run(folder: Path, chaos: str):
     return execute(plan_of(folder, chaos), folder / "runs", group="g", watch=lambda _: None)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", mixes.names())
 def test_every_mix_can_be_planned_and_raft_survives_it(tmp_path, name):
     finished = run(tmp_path, f"chaos: {name}")
@@ -72,6 +73,7 @@ def test_every_mix_can_be_planned_and_raft_survives_it(tmp_path, name):
     assert finished.recording.faults
 
 
+@pytest.mark.costly
 def test_what_a_mix_can_t_find_in_a_cluster_is_no_error_of_the_run(tmp_path):
     """There is one region, and three servers make no ring."""
     path = tmp_path / "mixed.yaml"
@@ -181,6 +183,7 @@ MISTAKES = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("chaos", MISTAKES, ids=range(len(MISTAKES)))
 def test_mistakes_in_a_schedule_are_told_with_a_remedy(tmp_path, chaos):
     assert any(MISTAKES[chaos] in problem for problem in problems_of(tmp_path, chaos)), problems_of(tmp_path, chaos)

@@ -46,6 +46,7 @@ def test_each_repetition_draws_one_step_by_the_seed(step):
     assert (len(first), {fault for fault, *_ in first}) == (39, set(LENGTHS))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(3))
 def test_all_readers_agree_with_the_run(seed):
     file = document(NEMESIS) | {"seed": seed}

@@ -16,6 +16,8 @@ from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.define.spec.load import load_spec
 from splitbrain.experiments.define.spec.problem import InvalidFile
 
+pytestmark = pytest.mark.costly
+
 THREE_VOTE = msgspec.structs.replace(RAFT, voters=3)
 
 

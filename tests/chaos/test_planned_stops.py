@@ -104,6 +104,7 @@ def errors(run):
     return [operation.error for operation in run.history if operation.error not in (None, "compare-failed")]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("transport", ["datagram", "tcp"])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_deploy_with_quorums_loses_nothing(system, transport):
@@ -116,6 +117,7 @@ def test_a_deploy_with_quorums_loses_nothing(system, transport):
     assert list(drain_remarks(run)) == []
 
 
+@pytest.mark.costly
 def test_a_deploy_of_brokers_moves_their_partitions_first():
     services = {"shop": {"sender": {}}, "log": {"nodes": 3, "broker": {"partitions": 3}}, "keeper": {"keeper": {}}}
     services |= {"consumer": {"worker": {"group": {"faster": 50}}}, "inbox": {"inbox": {}}}
@@ -126,6 +128,7 @@ def test_a_deploy_of_brokers_moves_their_partitions_first():
     assert max(one.return_ns - one.invoke_ns for one in run.history if one.invoke_ns > 1000 * MS) < 500 * MS
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", ["Slow", "Batching"])
 def test_a_class_without_the_hook_finishes_its_open_requests(own, name):
     drained, killed = (run_of(deploy(stop=stop, pause="200ms"), **own(name)) for stop in ("drain", "kill"))
@@ -134,6 +137,7 @@ def test_a_class_without_the_hook_finishes_its_open_requests(own, name):
     assert "connection-reset" in errors(killed)
 
 
+@pytest.mark.costly
 def test_the_next_server_waits_until_the_last_has_caught_up():
     raft = {"raft": {"batch": 2, "in_flight": 1}}
     keys = {"system": raft, "cluster": {"latency": {"us": {"us": "10ms"}}, "regions": {"us": 3}}}
@@ -156,6 +160,7 @@ def test_servers_go_in_the_order_of_the_list(own):
     assert times_ms(run, NodeDraining)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_with_the_leader_last_there_is_one_change_of_leader(seed):
     run = run_of(deploy("1s", nodes=["not leader", "leader"]), **RAFT, seed=seed)
@@ -163,6 +168,7 @@ def test_with_the_leader_last_there_is_one_change_of_leader(seed):
     assert stopped(run)[2] == run.topology.name(first)
 
 
+@pytest.mark.costly
 def test_a_finding_keeps_the_order_and_the_drain():
     document = {"name": "deploy", "seed": 1, "workload": LOAD, "duration": "2s"} | RAFT
     document["chaos"] = [deploy("1s", nodes=["leader", "not leader"])]
@@ -190,6 +196,7 @@ def test_a_story_tells_a_planned_stop_from_a_crash():
     assert [line.split(";")[0] for line in lines] == ["n1 stops after a drain", "n1 crashes"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", [1, 2])
 @pytest.mark.parametrize("system", ["raft", "lock"])
 @pytest.mark.parametrize("key", ["first_leader", "leader_priority"])
@@ -205,6 +212,7 @@ def test_a_leader_hands_over_to_no_server_that_drains_with_it(key, system, seed)
     assert sorted(stopped(run)) == ["n1", "n2"]
 
 
+@pytest.mark.costly
 def test_no_group_is_handed_to_a_server_that_drains_too():
     groups = {"groups": 3, "replicas": 5, "first_leader": "us", "election_timeout": "500ms..1s"}
     services = {"n": {"regions": {"us": 2, "eu": 3}, "multi-raft": groups}}
@@ -265,6 +273,7 @@ CUT_SHORT = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("case", CUT_SHORT)
 def test_a_server_serves_again_after_a_drain_that_was_cut_short(own, case):
     spied, (chaos, starts_ms) = Spied(), CUT_SHORT[case]
@@ -286,6 +295,7 @@ def test_a_drain_waits_while_another_server_is_down(own):
     assert all(later - earlier >= 100 for earlier, later in pairwise(begins_ms))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", ["raft", "multi-raft", "a replicated service", "log shipping"])
 def test_drains_among_other_faults_are_safe(system):
     chaos = [

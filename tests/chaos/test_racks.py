@@ -88,6 +88,7 @@ def outcome(folder, command, system, fault):
     return said.code, " ".join((said.out + said.err).split())
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "fault",
     [

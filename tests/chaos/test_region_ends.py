@@ -40,6 +40,7 @@ def between(first, second):
     return {link for one in first for other in second for link in ((one, other), (other, one))}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("fault", "settings"),
     [("delay", {"time": "1ms"}), ("loss", {"share": "1%"}), ("duplicate", {"share": "1%"}), ("partition", {})],
@@ -90,6 +91,7 @@ def test_clients_go_with_the_regions_that_are_drawn(fault):
     assert not any((f"c{number}", f"n{number}") in hit for number in "123")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", [*DRAWN, {"delay": {"between": [US, AP], "time": "1s"}}])
 def test_a_fault_that_a_hunt_writes_out_hits_the_same_links(fault):
     failing = document(fault) | {"expect": ["availability < 0%"]}

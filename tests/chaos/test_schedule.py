@@ -340,6 +340,7 @@ def faults_in(one: Step) -> int:
     return (one.fault is not None) + sum(map(faults_in, (*one.sequence, *one.together)))
 
 
+@pytest.mark.costly
 @given(BLOCKS)
 def test_blocks_inside_blocks_take_as_long_as_their_parts(block):
     """The step that comes after starts when the whole block has ended."""

@@ -107,6 +107,7 @@ def hunted(path):
     return swarm.spaces[0], file_model().model_validate(document), plan_of(document)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_built_in_fault_declares_effects_that_agree_with_its_traits(name):
     kind = FAULTS[name]
@@ -116,6 +117,7 @@ def test_a_built_in_fault_declares_effects_that_agree_with_its_traits(name):
     assert "loss" not in effects_of(kind) or kind.loses_requests
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("step", "built_in", "has_orders"),
     [
@@ -136,6 +138,7 @@ def test_a_users_fault_gives_the_orders_of_a_built_in_one_with_its_effects(write
     assert models[0] == models[1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("declared", "reason", "longest_ms"),
     [
@@ -157,6 +160,7 @@ def test_all_searches_limit_delays_alike_and_for_one_reason(write, declared, rea
     assert list(beyond_models(target.subject.setup)) == [f"{reason}; a play may exceed that."]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("beyond", [(), ("loss",), ("region_outage", "bandwidth", "Lag")])
 def test_no_search_limits_delays_or_restarts_for_other_exclusions(write, beyond):
     path = write(beyond=beyond)
@@ -179,6 +183,7 @@ def test_a_fault_that_the_system_excludes_is_no_reason_for_orders(write):
     assert why_no_orders(space, file, is_requested=False).startswith("Store does not claim to survive Lag")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("declared", "code"), [({}, 1), ({"beyond": ("pause",)}, 0), ({"bounded": ("delay",)}, 0)])
 def test_orders_outlast_a_lease_only_if_the_system_claims_to_survive_that(write, declared, code):
     path = write(own("Late"), **declared)
@@ -190,6 +195,7 @@ def drawn_settings(path):
     return [step["with"] for seed in range(10) for step in draw_document(swarm, seed)["chaos"] if "with" in step]
 
 
+@pytest.mark.costly
 def test_a_hunt_draws_the_targets_and_the_strength_of_a_users_fault_within_its_bound(write):
     drawn = drawn_settings(write(own("Late", nodes="random", time="10ms"), bounded=("Late",)))
     assert len({settings["nodes"] for settings in drawn}) > 1
@@ -198,6 +204,7 @@ def test_a_hunt_draws_the_targets_and_the_strength_of_a_users_fault_within_its_b
     assert max(times_ms) == 20
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["Lag", "Fussy"])
 def test_a_fault_keeps_its_settings_if_it_declares_no_effects_or_refuses_others(write, fault):
     assert {settings["time"] for settings in drawn_settings(write(own(fault, time="10ms")))} == {"10ms"}
@@ -212,6 +219,7 @@ def test_wrong_effects_are_refused_with_the_right_ones(write):
     assert "with any of delay, loss, duplicate, restart" in splitbrain("validate", write(own("Misspelt"))).err
 
 
+@pytest.mark.costly
 def test_no_search_restarts_a_system_that_excludes_crashes(write):
     path = write(beyond=("crash",))
     assert not any(kind.fault_type.stops for kind in swarm_of(path, {"chaos": "standard"}).spaces[0].kinds)

@@ -58,6 +58,7 @@ def test_a_promoted_server_counts():
     assert "last" not in injected(document(steps, 4, THREE))
 
 
+@pytest.mark.costly
 def test_counting_voters_only_adds_injections(monkeypatch):
     gained = 0
     for seed in range(40):
@@ -100,6 +101,7 @@ def test_a_files_limit_applies_to_steps_without_their_own(of_file, of_step, is_i
     assert ("last" in injected(file)) == is_injected
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("target", ["n1", "leader", "follower", "all", "not n3", "majority", "[n1, follower]"])
 @pytest.mark.parametrize("fault", ["kill", "pause", "restart"])
 def test_a_step_that_names_its_targets_happens_however_many_servers_are_down(fault, target):

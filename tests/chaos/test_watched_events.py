@@ -32,6 +32,7 @@ def test_all_events_are_observed_where_any_may_count(step):
     assert watched(**step) is None
 
 
+@pytest.mark.costly
 def test_a_run_is_the_same_whatever_else_is_observed():
     target = read_target(CATALOG / "hunt-raft.yaml")
     narrowed = 0

@@ -135,6 +135,7 @@ def test_the_table_has_every_word():
     assert set(TARGET_WORDS) <= set(FORMS)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("name", "key"),
     [
@@ -153,6 +154,7 @@ def test_a_fault_hits_its_target_and_nothing_else(setup, name, key):
             assert (hit.nodes, hit.links) in (meant(name, nodes) for nodes in allowed), form
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [name for name, keys in KEYS.items() if "peers" in keys])
 def test_peers_narrow_a_fault_to_their_links(setup, name):
     for form, allowed, hit in each_form(setup, name, "peers", nodes=["n1"]):
@@ -160,6 +162,7 @@ def test_peers_narrow_a_fault_to_their_links(setup, name):
         assert hit.links in (links({0}, peers) for peers in allowed), form
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", IN_MESSAGE)
 def test_a_command_names_its_target(setup, name):
     for form, allowed, hit in each_form(setup, name, KEYS[name][0]):

@@ -82,12 +82,14 @@ def test_the_shrinker_gets_the_same_faults_by_name_and_time():
     assert list(neighbours(written))
 
 
+@pytest.mark.costly
 def test_a_hunt_draws_from_the_new_forms(tmp_path):
     file = write(tmp_path, yaml.safe_dump(document(NEW_FORMS, cluster=REGIONS)))
     said = splitbrain("hunt", file, "--runs", 12, "--jobs", 1, store=tmp_path / "runs")
     assert said.code == 0, said
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "keys",
     [

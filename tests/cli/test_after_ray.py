@@ -7,6 +7,8 @@ import pytest
 from support.command import ended, refused, splitbrain, start, write
 from support.stores.damage import without_checksums
 
+pytestmark = pytest.mark.costly
+
 CRASH = """
 name: crash
 cluster: {nodes: 3}
@@ -28,6 +30,7 @@ def store_with_a_run(folder: Path, fabric: str) -> Path:
     return store
 
 
+@pytest.mark.sampled(every=9)
 @pytest.mark.parametrize("fabric", ["sim", "ray"])
 @pytest.mark.parametrize(
     "command", ["replay --until 1s", "replay --node n1", "replay --around 1s", "replay --watch n1.term", "why"]

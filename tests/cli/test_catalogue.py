@@ -42,17 +42,19 @@ def same_in_two_processes(paths: list[Path]) -> None:
     assert len(set(digests)) == len(digests), "and no two of them are the same run"
 
 
+@pytest.mark.costly
 def test_some_of_the_catalogue_in_two_processes() -> None:
     same_in_two_processes(QUICK)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_the_whole_catalogue_in_two_processes(path: Path) -> None:
     same_in_two_processes([path])
 
 
+@pytest.mark.slow
 def test_an_experiment_that_comes_along_runs_by_its_name(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for command in (("run",), ("validate",), ("hunt", "--runs", "1")):
@@ -69,12 +71,14 @@ def test_a_file_here_comes_before_one_that_comes_along(tmp_path, monkeypatch):
     assert said.document["runs"][0]["experiment"] == "small"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("hunt", "warns"), [("hunt: {calm: 100ms}", True), ("hunt: {sometimes: [ok >= 1]}", False)])
 def test_a_plain_run_says_that_it_lacks_the_calm_of_a_hunt(tmp_path, hunt, warns):
     said = splitbrain("run", str(write(tmp_path, f"{SMALL}\n{hunt}\n")), store=tmp_path / "runs")
     assert (said.code, "only `splitbrain hunt` ends a run" in said.err) == (0, warns)
 
 
+@pytest.mark.slow
 def test_run_counts_many_passed_checks_and_show_names_them(tmp_path):
     checks = "linearizable, raft-safety, invariants, election-safety"
     text = "name: a\ncluster: {nodes: 3}\nsystem: raft\nworkload: register\nduration: 1s\n"

@@ -19,12 +19,14 @@ class TestTheCommandItself:
     def test_an_unknown_command_is_told_which_comes_near(self) -> None:
         assert "did you mean validate" in splitbrain("valdate").err
 
+    @pytest.mark.costly
     def test_as_a_process_it_prints_one_document_and_progress_goes_elsewhere(self, tmp_path: Path) -> None:
         said = ended(start("run", write(tmp_path), "--json", store=tmp_path / "s"))
         assert said.code == 0
         assert said.document["ok"] is True
         assert "small on sim, seed 1:  ok" in said.err
 
+    @pytest.mark.costly
     def test_as_a_process_bad_input_is_exit_code_2_without_a_traceback(self, tmp_path: Path) -> None:
         said = ended(start("run", write(tmp_path, SMALL.replace("3s", "3")), "--json", store=tmp_path / "s"))
         assert said.code == 2

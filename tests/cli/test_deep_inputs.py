@@ -41,6 +41,7 @@ def check(history: Path) -> Said:
     return splitbrain("check", history, "--model", "register", "--json")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("text", HISTORIES.values(), ids=HISTORIES)
 def test_a_deep_value_in_a_history(text: str, tmp_path: Path) -> None:
     """Just below the interpreter's limit a decoder succeeds, and whatever handles the value next does not."""
@@ -63,6 +64,8 @@ def test_a_cell_that_only_python_would_read_is_a_text(cell: str, tmp_path: Path)
     assert check(write(tmp_path, HISTORIES["csv"].replace("@", cell) + f"1,read,{cell},3,4\n")).code == 0
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("file", "commands"),
     [("plan.json", "show check report run"), ("summary.json", "show check report"), ("marks.json", "show")],
@@ -78,6 +81,7 @@ def test_a_deep_value_in_a_stored_run(file: str, commands: str, store: Path, tmp
         assert "nested" in splitbrain("list", store=tmp_path).err
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "command",
     [
@@ -96,6 +100,7 @@ def test_a_deep_value_in_another_input(command: str, tmp_path: Path, monkeypatch
     assert_too_deep(splitbrain(*command.split(), "--json", store=tmp_path))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("opening", "closing"), [("[", "]"), ("{'é':", "}"), ("list_value(", ")"), ("-(", ")")])
 def test_a_deep_query_is_refused_before_it_is_run(opening: str, closing: str, store: Path, tmp_path: Path) -> None:
     query = f"SELECT {opening * 990}1{closing * 990}"
@@ -103,6 +108,7 @@ def test_a_deep_query_is_refused_before_it_is_run(opening: str, closing: str, st
         assert_too_deep(splitbrain(*command, query, "--json", store=store), "nested deeper than 256")
 
 
+@pytest.mark.costly
 def test_brackets_in_a_querys_texts_and_comments_add_no_depth(store: Path) -> None:
     many = "[" * 300
     query = f"""SELECT length('é{many}') AS n, {nested(20)} AS "{many}" /* {many} */ -- {many}"""

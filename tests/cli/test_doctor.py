@@ -69,6 +69,7 @@ def test_a_missing_server_has_the_words_of_a_run(tmp_path, monkeypatch):
     assert found["problems"][0] in splitbrain("run", file, "--json", store=tmp_path).document["error"]
 
 
+@pytest.mark.costly
 def test_a_missing_stepper_has_the_words_of_a_run(tmp_path, monkeypatch):
     monkeypatch.setattr(program, "LOCKSTEP", tmp_path / "missing")
     monkeypatch.setattr(program, "_try_to_build", lambda: "there is no compiler")
@@ -86,6 +87,7 @@ def test_the_version_is_the_one_that_the_server_prints(script, version, tmp_path
     assert feature("valkey")["version"] == version
 
 
+@pytest.mark.costly
 @needs_stepper
 def test_stepping_is_really_tried():
     command = [*refusing(PTRACE), sys.executable, "-m", "splitbrain", "doctor", "virtual-time", "--json"]

@@ -22,6 +22,7 @@ def store(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder / "runs"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("form", ["edn", "jsonl", "csv"])
 def test_every_export_of_a_run_is_judged_as_the_run_is(store: Path, tmp_path: Path, form: str) -> None:
     out = tmp_path / f"history.{form}"

@@ -35,6 +35,7 @@ def exported(store, *arguments):
         return list(csv.DictReader(file))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("filters", [("--experiment", "small"), ("--not-ok",), ("--where", "cluster.fsync>1ms")])
 @pytest.mark.parametrize("what", [("--table", "runs"), ("--table", "history"), ("--sql", "SELECT run FROM metrics")])
 def test_the_filters_select_the_runs_that_list_shows(store, filters, what):
@@ -58,6 +59,8 @@ def test_runs_has_the_columns_of_sql_and_then_the_settings_that_differ(store):
     assert values == [("3", "500us", "0.5")] * 2 + [("3", "2ms", "2.0")] * 2 + [("5", "1ms", "1.0")]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "selection", [(), ("--since", "1d"), ("--experiment", "small"), ("--since", "1d", "--metric", "uptime")]
 )
@@ -70,6 +73,7 @@ def test_designs_has_the_numbers_of_compare(store, selection):
             assert (float(row[name]) if row[name] else None) == number
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("condition", "counts"),
     [("seed = 1 OR cluster.fsync < 1ms", ["0", "1", "0"]), ("seed = 1 AND cluster.fsync = 2ms", ["1"])],
@@ -118,6 +122,7 @@ def test_a_setting_never_takes_the_name_of_another_column():
     assert with_free_names([Column("Faults", "VARCHAR", [])], ["faults"])[0].name == "setting.Faults"
 
 
+@pytest.mark.costly
 @settings(max_examples=5, deadline=None)
 @given(st.lists(st.text("'=+-@\t\n;\uff1d1a,\"", min_size=1, max_size=6), min_size=1, max_size=30))
 def test_no_cell_is_a_formula_and_reading_restores_each_text(tmp_path_factory, texts):

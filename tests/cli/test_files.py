@@ -81,13 +81,16 @@ class TestFiles:
         assert msgspec.convert(document["plans"][0], dict)["experiment"] == "small"
         assert [bar["start_ns"] for bar in document["timelines"][0]] == [1_000_000_000]
 
+    @pytest.mark.costly
+    @pytest.mark.sampled(every=138)
     @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
-    @pytest.mark.sampled(every=4)
     def test_every_catalogue_file_is_valid_and_so_says_the_schema(self, path: Path) -> None:
         assert splitbrain("validate", path).code == 0
         schema().validate(parse(path.read_text(), "f").plain())
         assert path.stem == parse(path.read_text(), "f").plain()["name"]
 
+    @pytest.mark.costly
+    @pytest.mark.sampled(every=3)
     @pytest.mark.parametrize("name", ["first", "123", "null", "1e5", "on", "a.b-c"])
     def test_a_new_file_is_valid_runs_and_names_itself(
         self, tmp_path: Path, name: str, monkeypatch: pytest.MonkeyPatch
@@ -99,6 +102,7 @@ class TestFiles:
         assert plain["name"] == name
         schema().validate(plain)
 
+    @pytest.mark.costly
     def test_a_new_file_holds_what_it_expects(self, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.chdir(tmp_path)
         splitbrain("new", "first")
@@ -125,6 +129,7 @@ class TestFiles:
         assert [row["key"] for row in document["terms"][0]["settings"]][:3] == ["isolate", "halves", "between"]
         assert any("split-brain" in path for path in document["shown_by"])
 
+    @pytest.mark.costly
     def test_explain_lists_the_settings_of_a_key(self) -> None:
         out = splitbrain("explain", "retry").out
         assert all(word in out for word in ("attempts", "after", "500ms", "backoff", "jitter", "budget"))
@@ -132,5 +137,6 @@ class TestFiles:
         assert concept["kind"] == "term"
         assert {row["key"]: row["default"] for row in term["settings"]}["calm"] == "0s"
 
+    @pytest.mark.costly
     def test_an_unknown_term_is_told_which_comes_near(self) -> None:
         assert "did you mean partition" in refused(splitbrain("explain", "partiton"))

@@ -17,6 +17,7 @@ variants: {a: {}, b: {cluster.fsync: 2ms}}
 """
 
 
+@pytest.mark.costly
 def test_a_value_is_set_over_the_variant_that_is_chosen(tmp_path):
     def digest(variant, *more):
         asked = ("run", write(tmp_path, TWO), "--variant", variant, "--repeat", 1, *more, "--json")
@@ -34,6 +35,7 @@ def test_a_copy_of_a_workload_that_comes_along_is_one_of_the_users_own(tmp_path)
     assert said.code == 0, said.err
 
 
+@pytest.mark.costly
 def test_the_outage_of_one_region_stands_beside_the_variants(tmp_path):
     file = write(tmp_path, REGIONS + "expect: [downtime_ms < 1h]")
     out = splitbrain("run", file, "--full", store=tmp_path / "runs").out
@@ -41,6 +43,7 @@ def test_the_outage_of_one_region_stands_beside_the_variants(tmp_path):
     assert line.count("for ap-southeast-1") == 2
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("width", [60, 80])
 def test_a_table_of_many_figures_fits(tmp_path, monkeypatch, width):
     monkeypatch.setenv("COLUMNS", str(width))
@@ -60,6 +63,7 @@ def test_the_head_of_a_column_leads_to_its_metric(tmp_path):
     assert "availability" in said.out + said.err
 
 
+@pytest.mark.costly
 def test_the_options_of_scenarios_are_explained():
     for key in ("max_places", "longest_wait"):
         assert splitbrain("explain", f"scenarios.{key}").out.startswith(f"{key} (key)")

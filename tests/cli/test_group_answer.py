@@ -31,6 +31,7 @@ def shown(store: Path) -> str:
     return said.out
 
 
+@pytest.mark.costly
 def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
     """Eight runs of one variant would hide the other."""
     verdicts = {
@@ -77,6 +78,7 @@ def test_checks_that_all_runs_pass_are_named_once(tmp_path: Path) -> None:
     assert "3 of 3 runs ok; passed in all: linearizable, raft-safety" in shown(tmp_path).splitlines()
 
 
+@pytest.mark.costly
 def test_a_check_that_should_fail_passes_unexpectedly(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "200")
     file = write(tmp_path, TWO.replace("availability >= 1%", "linearizable is invalid"))
@@ -105,6 +107,7 @@ def test_an_expectation_that_the_file_repeats_counts_once_in_a_run(tmp_path: Pat
     assert expectation_results([open_run(summary.parent).summary]) == {"availability >= 50%": ["passed"]}
 
 
+@pytest.mark.costly
 def test_an_interrupt_during_the_comparison_keeps_the_cases_of_the_runs(tmp_path, monkeypatch):
     def interrupt(*_):
         raise KeyboardInterrupt
@@ -115,6 +118,7 @@ def test_an_interrupt_during_the_comparison_keeps_the_cases_of_the_runs(tmp_path
     assert (tmp_path / "cases.xml").read_text().count(" on sim, seed ") == 4
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("length", "stated"), [("1250ms", ["1.25 s"]), ("300ms", [])])
 def test_the_length_of_faults_is_stated_exactly_and_only_if_they_agree(tmp_path, length, stated):
     steps = f"[{{at: 1600ms, for: {length}, pause: n1}}, {{at: 200ms, for: 1250ms, pause: n2}}]"

@@ -128,6 +128,7 @@ def test_a_module_that_writes_to_a_named_path_calls_the_guard() -> None:
     assert unguarded == GUARDED_BY_CALLERS
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("line", "name"), [*OUTPUTS.values(), ("report small.yaml", "small.html")])
 def test_an_experiment_in_an_outputs_place_is_refused_before_any_work(line: str, name: str, project: Path) -> None:
     (project / name).parent.mkdir(parents=True, exist_ok=True)
@@ -137,6 +138,7 @@ def test_an_experiment_in_an_outputs_place_is_refused_before_any_work(line: str,
     assert contents(project) == before
 
 
+@pytest.mark.costly
 def test_a_file_of_each_format_is_replaced_only_by_that_format(samples: Path) -> None:
     for form in FORMATS:
         assert (samples / form).stat().st_size

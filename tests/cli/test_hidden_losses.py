@@ -38,6 +38,7 @@ def designs(tmp_path_factory):
     return {run.plan.variant: [Run(run.plan, run.summary)] for run in done}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("names", "summary"),
     [
@@ -62,6 +63,7 @@ def test_the_cell_is_not_blank_beside_other_designs(designs):
     assert "no loss found" in "".join(markdown_lines(table))
 
 
+@pytest.mark.costly
 def test_a_limit_on_losses_is_unknown_and_every_view_gives_the_remedy(tmp_path):
     ran = splitbrain("run", write(tmp_path, WIPED + REGISTER + "expect: [writes_lost == 0]"), store=tmp_path)
     assert ran.code == 1

@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from support.command import ended, splitbrain, start, write
 
+pytestmark = pytest.mark.costly
+
 ESCAPE, TURNED = "\x1b", "\u202e"
 REGION = f"a{ESCAPE}[31m<b>"
 FILE = r"""

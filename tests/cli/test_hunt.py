@@ -23,6 +23,7 @@ hunt: {sometimes: [elections >= 2]}
 ONE_SYSTEM = "cluster: {nodes: 5, latency: lan}\nsystem: {raft: {election_timeout: 150ms..300ms}}"
 
 
+@pytest.mark.slow
 def test_a_find_exits_with_1_and_its_file_can_be_replayed(tmp_path: Path) -> None:
     asked = ("--mutant", "half-is-majority", "--until-found", "--runs", 200, "--jobs", 1, "--shrink", 40, "--json")
     said = splitbrain("hunt", write(tmp_path, HUNTED), *asked, "--orders", 0, store=tmp_path / "s")
@@ -53,7 +54,7 @@ class Forgetful(Store):
 """
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_system_of_the_users_own_is_hunted_with_a_wrong_variant_of_it(tmp_path: Path) -> None:
     """As docs/guides/own-code.md writes the right one; its find names both, and fails again from the file alone."""
     (document,) = re.findall(r"```python\n(# store.py\n.*?)```", OWN_DOCUMENT.read_text(), re.DOTALL)
@@ -72,6 +73,7 @@ def test_a_system_of_the_users_own_is_hunted_with_a_wrong_variant_of_it(tmp_path
     assert "path/to/file.py:ClassName" in wrong.err
 
 
+@pytest.mark.costly
 def test_a_mutant_that_no_run_of_the_file_can_show_is_told_at_once(tmp_path: Path) -> None:
     one_key = ("--set", "workload.register.keys=1")  # so that one short run reads a key that it has written
     for sets, told in (((), "it needs reads: lease"), (("--set", "system.raft.reads=lease"), "")):
@@ -82,6 +84,7 @@ def test_a_mutant_that_no_run_of_the_file_can_show_is_told_at_once(tmp_path: Pat
         assert bool(told) == ("warning" in said.err)
 
 
+@pytest.mark.costly
 def test_nothing_found_exits_with_0(tmp_path: Path) -> None:
     said = splitbrain("hunt", write(tmp_path, HUNTED), "--runs", 6, "--jobs", 1, "--json", store=tmp_path / "s")
     assert said.code == 0
@@ -110,6 +113,7 @@ def test_bad_input_exits_with_2_and_the_remedy(tmp_path: Path, text: str, option
     assert told in said.err
 
 
+@pytest.mark.slow
 def test_an_interrupt_exits_with_130_and_the_hunt_can_go_on(tmp_path: Path) -> None:
     file, store = write(tmp_path, HUNTED), tmp_path / "s"
     process = start("hunt", file, "--runs", 100_000, "--jobs", 2, "--json", store=store)
@@ -124,6 +128,7 @@ def test_an_interrupt_exits_with_130_and_the_hunt_can_go_on(tmp_path: Path) -> N
     assert len(list(store.glob("hunts/*.json"))) == 1
 
 
+@pytest.mark.slow
 def test_an_unshrunk_finding_names_its_variant_and_fails_again_from_another_folder(tmp_path: Path, monkeypatch) -> None:
     (document,) = re.findall(r"```python\n(# store.py\n.*?)```", OWN_DOCUMENT.read_text(), re.DOTALL)
     (tmp_path / "store.py").write_text(document)

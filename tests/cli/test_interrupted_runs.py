@@ -30,6 +30,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return write(tmp_path, NEVER_OK)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("command", ["run --repeat 2", "sweep --seeds 2"])
 def test_no_command_calls_an_interrupted_run_not_ok(command: str, file: Path, tmp_path: Path) -> None:
     said = splitbrain(*command.split(), file, store=tmp_path)

@@ -18,6 +18,8 @@ from support.waiting import PATIENCE_S, until
 from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.results.store import StoredRun
 
+pytestmark = pytest.mark.costly
+
 
 @pytest.fixture
 def mark() -> Iterator[str]:
@@ -82,13 +84,14 @@ def test_workers_that_are_ended_with_the_command_are_no_error_of_ours(tmp_path: 
     assert "Traceback" not in said.err
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("repeat", "stop"),
     [
         (1, interrupt_all),
         (4, interrupt_one),
         (4, hang_up_all),
-        *(pytest.param(*one, marks=pytest.mark.long) for one in MORE),
+        *(pytest.param(*one, marks=pytest.mark.slow) for one in MORE),
     ],
 )
 def test_an_interrupt_closes_the_folders_properly_and_leaves_no_process(
@@ -112,7 +115,7 @@ def test_an_interrupt_closes_the_folders_properly_and_leaves_no_process(
     assert checked.document["verdicts"]["linearizable"]["checked"] > 0
 
 
-@pytest.mark.parametrize("repeat", [pytest.param(1, marks=pytest.mark.long), 2])
+@pytest.mark.parametrize("repeat", [pytest.param(1, marks=pytest.mark.slow), 2])
 def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     tmp_path: Path, mark: str, repeat: int
 ) -> None:
@@ -138,6 +141,7 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     assert "messages_sent" not in metrics  # hosts record it at their end, and 0 would be wrong
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.skipif(cores() == 1, reason="a run has a second process only with a second core")
 @pytest.mark.parametrize(
     ("stop", "state"),

@@ -8,6 +8,7 @@ from support.command import ended, start, write
 TWO_RUNS = "name: two\ncluster: {nodes: 1}\nsystem: raft\nworkload: {register: {rate: 5/s}}\nduration: 2s\nrepeat: 2\n"
 
 
+@pytest.mark.slow
 @pytest.mark.ray
 @pytest.mark.parametrize("jobs", [1, 2])
 def test_as_many_runs_overlap_as_jobs_are_given(tmp_path, jobs):

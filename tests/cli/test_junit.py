@@ -2,6 +2,7 @@
 
 from xml.etree import ElementTree
 
+import pytest
 from support.command import SMALL, refused, splitbrain, write
 
 from splitbrain.experiments.text.printable import printable
@@ -18,6 +19,7 @@ def junit(folder, *args):
     return said.code, {case.get("name"): case.find("*") for case in suite}
 
 
+@pytest.mark.costly
 def test_each_run_and_each_expectation_of_the_group_is_a_case(tmp_path):
     lines = "expect: ['b: operations < 1', operations > 1 in 50% of runs, operations < 1 in 50% of runs]\n"
     file = write(tmp_path, SMALL.replace("expect: [availability >= 1%]\n", lines) + "variants: {a: {}, b: {}}")
@@ -28,6 +30,7 @@ def test_each_run_and_each_expectation_of_the_group_is_a_case(tmp_path):
     assert "replay: splitbrain run " in b.text
 
 
+@pytest.mark.slow
 def test_a_hunt_is_one_case_whatever_it_finds(tmp_path):
     options = ("--runs=1", "--orders=0", "--shrink=0", "--jobs=1")
     assert junit(tmp_path, "hunt", write(tmp_path, SMALL.replace("expect", "#")), *options) == (0, {"hunt": None})

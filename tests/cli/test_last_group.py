@@ -8,6 +8,8 @@ from support.command import splitbrain, write
 from support.stores.damage import without_checksums
 from support.stores.listing import runs
 
+pytestmark = pytest.mark.costly
+
 ALONE = "name: tiny\ncluster: {nodes: 1}\nsystem: raft\nworkload: {register: {rate: 20/s}}\nduration: 500ms\n"
 VARIANTS = ALONE + "variants: {a: {}, b: {cluster.fsync: 5ms}}\n"
 COMMANDS = ("show", "report", "compare")
@@ -60,6 +62,7 @@ def test_compare_says_that_a_group_was_cut_off_in_its_first_variant(has_finished
     assert "two designs" in splitbrain("compare", "@last", store=tmp_path).err
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("line", ["a: operations < 0", "a.operations < b.operations - 99"])
 def test_a_failed_expectation_is_printed_once(line, tmp_path):
     file = write(tmp_path, f"{VARIANTS}expect: ['{line}']")

@@ -82,6 +82,7 @@ def comparisons(draw: st.DrawFn) -> tuple[str, set[int]]:
     return f"{path}{gap}{sign}{gap}{quote}{text}{quote}", numbers
 
 
+@pytest.mark.costly
 @settings(max_examples=8, deadline=None)
 @given(comparisons(), comparisons(), comparisons())
 def test_a_condition_selects_what_python_does(store, first, second, third):
@@ -113,6 +114,7 @@ def test_a_run_without_the_setting_matches_neither_way(tmp_path):
     assert matching(tmp_path, "system.raft.pre_vote=true OR system.raft.pre_vote!=true") == {0}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("option", "text", "says"),
     [

@@ -81,6 +81,7 @@ def plan() -> Plan:
     return plans_of_mapping(experiment, Changes()).plans[0]
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(("width", "height"), [(80, 24), (140, 40), (40, 12), (200, 60), (20, 8)])
 @pytest.mark.parametrize("servers", [3, 5, 40, 64])
 def test_the_screen_is_never_larger_than_the_terminal(width: int, height: int, servers: int) -> None:
@@ -253,6 +254,7 @@ def test_the_onlooker_tells_what_the_control_says_and_the_controller_sees_what_i
     assert onlooker.tell(0).states == {"down": 5}
 
 
+@pytest.mark.costly
 def test_an_interrupt_ends_the_screen_in_order(tmp_path: Path) -> None:
     """On a terminal of its own: the cursor is back, nothing of the drawing stays, and the exit code is 130."""
     ours, theirs = pty.openpty()

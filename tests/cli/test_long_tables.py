@@ -20,6 +20,8 @@ from splitbrain.experiments.views.scenarios.lines import fitted_lines
 from splitbrain.experiments.views.scenarios.row_strips import row_strips
 from splitbrain.experiments.views.scenarios.strip_layout import STEPS
 
+pytestmark = pytest.mark.costly
+
 LENGTHS_MS = {f"stop{number}": 400 + 100 * (number * 5 % 12) for number in range(12)}
 FILE = """
 name: long
@@ -46,6 +48,7 @@ def table(store):
     return with_strip_series(harm_table(survival_of(runs)))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("width", "blocks"), [(50, 3), (80, 2)])
 def test_each_block_of_designs_has_every_failure_in_the_files_order(table, width, blocks):
     lines = [line.plain for line in fitted_lines(table, width)]
@@ -92,6 +95,7 @@ def test_places_share_a_line_if_their_own_users_are_harmed_alike(length_s, losse
     assert [row.where for row in joined_places(scenarios_of({"cut": [by_place]}).rows)] == places
 
 
+@pytest.mark.slow
 def test_compare_draws_the_strips_in_ascii_too(store):
     """Two designs keep their cells, whose words are too long at this width."""
     two_designs = ["--where", "workload.register.rate < 80/s", "--store", str(store)]
@@ -99,6 +103,7 @@ def test_compare_draws_the_strips_in_ascii_too(store):
     assert set(re.findall(r"^(stop\d+) +[_+#]", out, re.MULTILINE)) == set(LENGTHS_MS), out
 
 
+@pytest.mark.slow
 def test_show_has_the_words(store, table):
     out = splitbrain("show", "@last-group", store=store).out
     assert all(has_words(out, cell.statements[0].text) for row in table.rows for cell in row.cells)

@@ -23,6 +23,7 @@ class TestLooking:
         assert splitbrain("list", "--json", store=tmp_path).document == {"runs": []}
         assert "no runs in" in splitbrain("list", store=tmp_path).out
 
+    @pytest.mark.sampled(every=8)
     @pytest.mark.parametrize("what", glossary.LISTS)
     def test_every_list_has_a_line_of_help_for_each_row(self, what: str) -> None:
         rows = splitbrain("list", what, "--json").document[what]
@@ -62,6 +63,7 @@ class TestLooking:
         assert (document["identical"], document["differs"]) == (True, [])
         shutil.rmtree(again["dir"])
 
+    @pytest.mark.sampled(every=3)
     @pytest.mark.parametrize("command", ["show", "check", "compare"])
     @pytest.mark.parametrize("name", ["nope", "@lost", "@last~99", "", "a" * 300, ".", "/dev/null", "\udcff"])
     def test_a_run_that_is_not_there_is_one_error(self, store: Path, command: str, name: str) -> None:

@@ -12,6 +12,8 @@ from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.run import batch, runner
 from splitbrain.experiments.tools.capacity.tip import probes
 
+pytestmark = pytest.mark.costly
+
 
 @pytest.fixture
 def lose(monkeypatch):
@@ -40,6 +42,7 @@ def file(tmp_path):
     return path
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("error", "code"), [(StoreError("no room"), 2), (FabricError("no room"), 3), (ValueError("no room"), 3)]
 )
@@ -63,6 +66,7 @@ def test_a_claim_without_any_run_has_its_statements_and_its_chapter(lose, tmp_pa
     assert "no room" in (tmp_path / "course" / f"{claim.lower()}.html").read_text()
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("removed", [0, 1, 3])
 def test_a_group_that_lacks_runs_is_not_judged_as_a_whole(file, tmp_path, removed):
     store, is_whole = tmp_path / "runs", not removed

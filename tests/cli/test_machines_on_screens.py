@@ -38,6 +38,7 @@ def on_one_machine(tmp_path_factory):
     ]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("designs", [["a"], ["a", "b"]])
 @pytest.mark.parametrize("has_scenarios", [False, True])
 @pytest.mark.parametrize("is_full", [False, True])

@@ -24,6 +24,7 @@ matrix: {cluster.fsync: [1ms, 2ms, 3ms]}
 """
 
 
+@pytest.mark.costly
 def test_only_the_table_of_designs_is_left(tmp_path):
     (tmp_path / "crashed.yaml").write_text(CRASHED)
     store = tmp_path / "runs"

@@ -10,6 +10,8 @@ from support.file_limit import files_of_at_most
 
 from splitbrain.experiments.tools.learn.teaching import evidence
 
+pytestmark = pytest.mark.costly
+
 SEARCHES_PAGE = Path(__file__).parents[2] / "docs/reference/searches.md"
 RAFT = "{raft: {mutant: wrong.py:AnswersTooSoon}}"
 STORE = """\
@@ -129,6 +131,7 @@ def test_an_answer_is_for_the_mystery_shown_last_unless_another_is_chosen(teache
     assert splitbrain("mystery", "--reveal", store=store).code == 0
 
 
+@pytest.mark.slow
 def test_one_of_the_zoo_stands_among_others(teacher: Path) -> None:
     text = EXPERIMENT.replace(
         "{use: ledger.py:Store, mutant: wrong.py:Forgetful}", "{raft: {mutant: half-is-majority}}"
@@ -142,6 +145,7 @@ def test_one_of_the_zoo_stands_among_others(teacher: Path) -> None:
     assert splitbrain("replay", teacher / "sheet" / "mystery.yaml", "--json").document["same"]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("change", "told"),
     [
@@ -162,6 +166,7 @@ def test_what_can_not_be_handed_out_is_refused_with_the_remedy(
     assert not (teacher / "sheet").exists()
 
 
+@pytest.mark.slow
 def test_a_wrong_class_is_hunted_down_and_handed_out(teacher: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(evidence, "SHRINK_RUNS", 20)
     monkeypatch.chdir(teacher)

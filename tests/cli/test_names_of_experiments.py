@@ -19,6 +19,7 @@ def test_a_name_means_a_file_here_before_one_that_comes_along(tmp_path: Path, mo
     assert experiment_file(Path("nowhere")) == Path("nowhere")
 
 
+@pytest.mark.costly
 def test_a_shell_completes_the_names_of_experiments(tmp_path: Path) -> None:
     asked = {"COMP_WORDS": "splitbrain validate leader", "COMP_CWORD": "2", "_SPLITBRAIN_COMPLETE": "bash_complete"}
     script = "import sys, splitbrain; sys.argv[0] = 'splitbrain'; splitbrain.main()"

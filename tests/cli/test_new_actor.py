@@ -6,6 +6,7 @@ import splitbrain
 from splitbrain.experiments.cli.new import _filled
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("is_broken", [False, True])
 def test_it_passes_until_the_marked_line_is_deleted(tmp_path, is_broken):
     for file, text in _filled(tmp_path / "chain.yaml", services=False, server=False, actor=True).items():

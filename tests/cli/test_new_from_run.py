@@ -63,6 +63,7 @@ def assert_law(store="runs"):
         assert digest_of_new_file(run.path) == run.summary.digest, run.plan.title
 
 
+@pytest.mark.costly
 def test_the_file_is_short_and_has_the_variant_the_seed_and_the_sets(tmp_path):
     text = "name: a\ncluster: {nodes: 3}\nsystem: raft\nworkload: {register: {rate: 9/s}}\nduration: 2s\nwarm_up: 1s\n"
     text += "variants: {x: {}, y: {cluster.nodes: 1}}\n"
@@ -89,6 +90,7 @@ def test_the_kept_file_says_once_that_it_lacks_the_sets(tmp_path):
     ] * 2
 
 
+@pytest.mark.costly
 @settings(max_examples=10, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
 @given(st.lists(st.sampled_from(SETS), unique=True, max_size=4), st.sampled_from([(), ("--variant", "slow")]))
 def test_any_overrides_give_the_same_digest(tmp_path, sets, chosen):
@@ -97,12 +99,15 @@ def test_any_overrides_give_the_same_digest(tmp_path, sets, chosen):
     assert_law()
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("more", [VARIANTS, "scenarios: {calm: [], down: [{at: 1s, crash: {nodes: n1}, for: 1s}]}\n"])
 def test_the_runs_of_a_sweep_give_the_same_digests(tmp_path, more):
     splitbrain("sweep", write(tmp_path, SMALL + more), "--over", "cluster.fsync=2ms,3ms", "--seeds", 1, "--jobs", 1)
     assert_law()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("afterwards", ["kept", "edited", "removed"])
 def test_round_trips_of_a_file_give_the_same_digest(tmp_path, afterwards):
     table = write(tmp_path, "from,to,rtt_ms\na,b,20.5\nb,a,22\na,a,1\n", "rtt.csv")
@@ -125,6 +130,7 @@ def test_an_edit_of_the_extended_file_is_set_back_or_refused(tmp_path):
     assert not Path("none.yaml").exists()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("afterwards", ["kept", "edited", "removed"])
 def test_a_class_beside_the_file_gives_the_same_digest(afterwards):
     Path("work").mkdir()
@@ -161,7 +167,7 @@ def test_no_python_of_a_run_is_executed_without_trust(tmp_path, in_plan):
     assert not Path("again.yaml").exists()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @skip_without("linux")
 def test_a_program_beside_the_file_gives_the_same_digest():
     Path("work").mkdir()
@@ -170,7 +176,7 @@ def test_a_program_beside_the_file_gives_the_same_digest():
     assert_law()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in names_of_experiments() if not name.startswith("real-")])
 def test_the_runs_of_the_catalogue_have_files_with_their_settings(name):
     request = plans_of(name, Path("runs"), Changes(repeat=1))
@@ -183,7 +189,7 @@ def test_the_runs_of_the_catalogue_have_files_with_their_settings(name):
         assert [getattr(again, field) for field in fields] == [getattr(plan, field) for field in fields]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("file", sorted(RELEASED.glob("*/store/*/experiment.yaml")), ids=lambda file: file.parent.name)
 def test_each_released_run_gives_a_file_that_runs(file, tmp_path):
     run = open_run(file.parent)

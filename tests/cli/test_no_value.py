@@ -31,6 +31,7 @@ def rejected_has_no_value(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(METRICS, "rejected", METRICS["rejected"]._replace(measure=measure))
 
 
+@pytest.mark.costly
 def test_the_json_has_the_reason_for_the_metric_and_for_each_expectation_that_needs_it(tmp_path: Path) -> None:
     document = splitbrain("run", write(tmp_path, FILE), "--json", store=tmp_path).document
     run = document["runs"][0]
@@ -43,6 +44,7 @@ def test_the_json_has_the_reason_for_the_metric_and_for_each_expectation_that_ne
     ]
 
 
+@pytest.mark.costly
 def test_the_screen_and_the_page_give_the_reason(tmp_path: Path) -> None:
     page = tmp_path / "page.html"
     ran = splitbrain("run", write(tmp_path, FILE), "--variant", "usual", store=tmp_path)

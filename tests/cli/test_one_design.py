@@ -3,6 +3,8 @@
 import pytest
 from support.command import splitbrain
 
+pytestmark = pytest.mark.slow
+
 DESIGN = "name: one\ncluster: {nodes: 3}\nsystem: dynamo\nworkload: {register: {rate: 5/s}}\n"
 
 

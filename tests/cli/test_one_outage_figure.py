@@ -21,6 +21,7 @@ def lines_on_outages(text: str) -> list[str]:
     return [line for line in text.splitlines() if re.search(r"\b(downtime|longest.outage)", line)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("repeat", [1, 2])
 def test_unless_it_is_asked_for_only_the_cells_give_the_length(tmp_path, repeat):
     store = tmp_path / "runs"
@@ -31,6 +32,7 @@ def test_unless_it_is_asked_for_only_the_cells_give_the_length(tmp_path, repeat)
     assert f"downtime_ms {MARGIN}" in splitbrain("show", "--labels", store=store).out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("repeat", [1, 2])
 def test_a_downtime_that_the_file_names_has_its_margin(tmp_path, repeat):
     store, file = tmp_path / "runs", write(tmp_path, STALL + "expect: [downtime_ms < 100ms]\n")

@@ -114,7 +114,8 @@ def periods_of(folder):
     return shown_periods(designs)
 
 
-@pytest.mark.parametrize(("seeds", "most_lines"), [(1, 63), pytest.param(8, 85, marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize(("seeds", "most_lines"), [(1, 63), pytest.param(8, 85, marks=pytest.mark.slow)])
 def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, most_lines, tmp_path):
     """Five periods take 28 of the lines. Several seeds take more, since their leaders and worst runs differ."""
     out = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds).out
@@ -153,6 +154,7 @@ def test_alike_designs_are_said_not_to_differ(tmp_path):
     assert "identical" in verdict.splitlines()[-1]
 
 
+@pytest.mark.costly
 def test_many_designs_are_each_compared_with_the_baseline(tmp_path):
     out = outcomes_of(
         tmp_path,
@@ -165,6 +167,7 @@ def test_many_designs_are_each_compared_with_the_baseline(tmp_path):
     assert not re.search(r"^four .* (better|worse)\b", out, re.MULTILINE), out
 
 
+@pytest.mark.costly
 def test_the_point_of_a_matrix_with_the_slowest_failover_is_worse(tmp_path):
     out = outcomes_of(
         tmp_path,
@@ -224,6 +227,7 @@ def test_a_closed_loop_draws_the_throughput_that_it_lost_while_its_clients_hang(
     assert re.search("all users ·{24}.█{12}..·{11}\n.*throughput lost", out, re.DOTALL), out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("variants", ["{a: {}}", "{a: {}, b: {cluster.fsync: 20ms}}"])
 def test_a_screen_that_is_too_long_keeps_the_leaders_strip_and_its_empty_lines(tmp_path, variants):
     out = screen_of(
@@ -242,6 +246,7 @@ def test_a_screen_that_is_too_long_keeps_the_leaders_strip_and_its_empty_lines(t
 CLOSED = "{name: closed, register: {clients: 1, timeout: 3s, mix: {write: 100%}}}"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workloads", [CLOSED, f"{CLOSED}, {{name: open, register: {{rate: 9/s, timeout: 3s}}}}"])
 def test_the_availability_of_a_closed_loop_is_its_time_served(tmp_path, workloads):
     """Its one client waits for two seconds of four, and all its requests are answered."""
@@ -257,6 +262,7 @@ def test_full_prints_what_show_prints(tmp_path):
     assert splitbrain("run", write(tmp_path), "--full").out == splitbrain("show", "@last").out
 
 
+@pytest.mark.costly
 def test_show_lists_the_labelled_metrics_of_a_group(tmp_path):
     splitbrain("run", write(tmp_path), "--repeat", 2)
     assert "latency_p99_ms[op=read,during=crash]" in splitbrain("show", "@last-group", "--labels").out
@@ -276,6 +282,7 @@ def test_microseconds_are_written_in_the_encoding_of_the_screen(encoding, unit):
     assert file.buffer.getvalue().decode() == f"333 {unit}\n"
 
 
+@pytest.mark.costly
 def test_compare_says_what_each_fault_of_its_table_was(tmp_path):
     (tmp_path / "two.yaml").write_text(
         "name: two\nsystem: dynamo\ncluster: {nodes: 3}\nworkload: {register: {rate: 20/s}}\nduration: 2s\n"
@@ -435,6 +442,7 @@ def test_a_claim_that_does_not_hold_is_named_however_full_the_screen_is(tmp_path
     assert '"it is down": disagrees' in out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("variants", "verdict"),
     [
@@ -455,6 +463,7 @@ def test_an_unknown_check_is_in_the_heading_and_has_one_reason(tmp_path, variant
     assert out.count("liveness is unknown: ") == 1
 
 
+@pytest.mark.costly
 def test_a_full_screen_of_two_designs_still_shows_who_is_down(tmp_path):
     text = (
         "name: cut\ncluster: {regions: {a: 2, b: 3}, latency: {a: {b: 10ms}}}\nsystem: {raft: {first_leader: a}}\n"

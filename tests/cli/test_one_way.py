@@ -84,6 +84,8 @@ def test_run_decodes_each_evidence_and_finds_its_outages_once(ran):
     assert (counts["unpacked"], counts["outages_in"], calling_views) == (run_count, run_count, set())
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("command", ["show", "compare", "report"])
 def test_a_later_command_decodes_each_evidence_once_and_has_its_outages(ran, command):
     store, _ = ran

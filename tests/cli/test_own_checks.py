@@ -89,6 +89,7 @@ def group(tmp_path_factory):
     return folder, splitbrain("run", file, store=folder / "runs")
 
 
+@pytest.mark.slow
 def test_a_check_may_fail_in_some_run(group):
     folder, said = group
     assert said.code == 0
@@ -100,11 +101,13 @@ def test_a_check_may_fail_in_some_run(group):
     assert "charged_once failed in 1 of 1 run, as expected" in everything
 
 
+@pytest.mark.costly
 def test_some_run_is_not_met_if_none_fails(tmp_path):
     file = written(tmp_path, chaos=[], expect=["charged_once is invalid in some run"])
     assert splitbrain("run", file, store=tmp_path / "runs").code == 1
 
 
+@pytest.mark.costly
 def test_a_stored_run_is_read_without_its_code_and_checked_again_with_it(group, monkeypatch, tmp_path):
     folder, _ = group
     store = folder / "runs"
@@ -128,6 +131,8 @@ def test_a_stored_run_is_read_without_its_code_and_checked_again_with_it(group, 
         assert f"splitbrain_{family}{{" in (tmp_path / "run.om").read_text()
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("record", ["history", "events", "messages"])
 def test_checks_and_levels_change_neither_the_digest_nor_the_counts(tmp_path, record):
     plain = ran(tmp_path, check=[], metrics=[])
@@ -137,12 +142,14 @@ def test_checks_and_levels_change_neither_the_digest_nor_the_counts(tmp_path, re
     assert checked["verdicts"]["charged_once"]["violations"][0]["keys"]
 
 
+@pytest.mark.costly
 def test_the_final_state_and_the_counters_are_there_on_each_fabric(tmp_path, fabric):
     run = ran(tmp_path, "--fabric", fabric, chaos=[])
     assert run["verdicts"]["charged_once"]["valid"] != "unknown"
     assert run["metrics"]["charged"] == run["metrics"]["all_charges"] > 0
 
 
+@pytest.mark.costly
 def test_a_counter_outlasts_a_restart_and_leaves_out_the_warm_up(tmp_path):
     crash = [{"at": "500ms", "crash": {"nodes": "bank"}, "for": "10ms"}]
     whole = ran(tmp_path, chaos=crash)["metrics"]
@@ -156,6 +163,7 @@ def test_calls_that_were_not_recorded_make_a_check_unknown(tmp_path):
     assert "record: events" in verdict["reason"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "keys",
     [
@@ -173,6 +181,7 @@ def test_an_error_of_a_function_fails_a_run_and_stops_a_hunt(tmp_path, keys):
     assert "has an error" in hunted.err
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("keys", "says"),
     [
@@ -207,14 +216,15 @@ def found_by_hunt(folder, *options, **keys):
     return found.read_text()
 
 
-@pytest.mark.parametrize("check", ["charged_once", pytest.param("asked_once", marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize("check", ["charged_once", pytest.param("asked_once", marks=pytest.mark.slow)])
 def test_a_hunt_shrinks_a_failure_and_tells_the_calls_of_its_key(tmp_path, check):
     text = found_by_hunt(tmp_path, "--orders", 0, check=[f"checks.py:{check}"])
     assert f"# violation: {check}" in text
     assert "charge" in text.partition("What happens:")[2].partition("Faults needed")[0]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_orders_are_judged_only_by_a_check_that_declares_it(tmp_path):
     said = splitbrain("hunt", written(tmp_path, chaos=[]), "--runs", 1, "--orders", 20, store=tmp_path / "runs")
     assert said.code == 0
@@ -223,6 +233,7 @@ def test_orders_are_judged_only_by_a_check_that_declares_it(tmp_path):
     assert "\norder:" in found_by_hunt(tmp_path, "--orders", 20, chaos=[], check=check)
 
 
+@pytest.mark.costly
 def test_explore_takes_only_a_check_that_declares_it(tmp_path):
     def explored(*check):
         return splitbrain("explore", written(tmp_path, check=list(check)), store=tmp_path / "runs")

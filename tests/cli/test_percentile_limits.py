@@ -42,6 +42,7 @@ def matching(store, condition):
     return {entry.seed for entry in filtered(store, entries(store), RunFilter(where=condition))}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "term",
     [
@@ -79,6 +80,7 @@ def test_only_an_upper_limit_counts_all_requests(store, condition, seeds):
     assert matching(store, condition) == seeds
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "keys",
     [
@@ -102,6 +104,7 @@ def test_the_short_name_of_a_percentile_agrees(store):
     assert [run.seed for run in filtered(store, entries(store), RunFilter(where="p99<20ms"))] == [ALL_ANSWERED]
 
 
+@pytest.mark.costly
 def test_no_screen_shows_the_values_of_all_requests(tmp_path):
     store = tmp_path / "runs"
     splitbrain("run", write(tmp_path, OUTAGE + "variants: {a: {}, b: {cluster.fsync: 5ms}}"), "--jobs", 1, store=store)

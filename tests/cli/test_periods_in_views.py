@@ -45,6 +45,7 @@ def block_under(heading, out):
     return [line for line in lines if not line.startswith(("- ", "* "))]
 
 
+@pytest.mark.costly
 def test_blocks_in_a_pipe_are_as_wide_as_the_user_has_set(tmp_path, monkeypatch):
     narrow = block_under("cut off", ran(tmp_path, REGIONS))
     assert max(map(len, narrow)) <= 80
@@ -88,6 +89,7 @@ def test_nothing_is_said_of_two_leaders_if_no_run_had_them(tmp_path, variants):
     assert "two leaders" not in ran(tmp_path, text)
 
 
+@pytest.mark.costly
 def test_two_designs_have_a_row_with_the_lowest_availability_of_any_scenario(tmp_path):
     text = """
 variants: {fast: {}, slow: {cluster.fsync: 20ms}}
@@ -111,6 +113,7 @@ def test_the_text_of_a_dashboard_has_the_periods_of_the_terminal(tmp_path):
     assert period in results_of(json.loads(dashboard.read_text()))
 
 
+@pytest.mark.slow
 def test_why_has_the_words_of_the_scenarios_row(tmp_path):
     screen = ran(tmp_path, ONE_SERVER + "scenarios: {calm: [], kill: [{at: 1s, for: 1s, kill: n1}]}")
     phrase = re.search(r"outage for 1 s \(\d+ failed\)", screen)[0]

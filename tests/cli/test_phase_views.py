@@ -25,6 +25,7 @@ def file_with(tmp_path, line):
     return path
 
 
+@pytest.mark.costly
 def test_every_view_has_the_phases_and_says_that_clients_ran_out(tmp_path):
     def output(*arguments):
         return " ".join(splitbrain(*map(str, arguments), store=tmp_path / "runs").out.split())
@@ -59,6 +60,7 @@ def test_a_metric_has_only_one_phase():
         expect.parse("availability[before=crash,after=crash] > 1%")
 
 
+@pytest.mark.costly
 def test_a_closed_loop_is_shown_by_time(tmp_path):
     path = tmp_path / "closed.yaml"
     path.write_text(FILE.replace(", rate: 40/s", ""))

@@ -19,6 +19,7 @@ def test_the_table_names_leaders_and_the_bound(tmp_path):
     assert "With all voters in eu-west-1 it takes 1.0 ms" in told
 
 
+@pytest.mark.costly
 def test_a_link_whose_ends_report_different_round_trips_is_calculated_as_it_is_run(tmp_path):
     """From us-west-2 to me-south-1 and back the profile's values are 48 ms apart."""
     words = ("--clients", "us-west-2", "--among", "me-south-1", "--voters", 1)

@@ -10,6 +10,8 @@ from support.stores.listing import runs
 
 from splitbrain.benchmarks import sim_scale
 
+pytestmark = pytest.mark.costly
+
 SURGE = """\
 name: surge
 services: {shop: {api: {request: 20ms, cores: 1, workers: 1}}}
@@ -39,6 +41,7 @@ def test_compare_shows_more_metrics_with_all_and_those_with_labels_too_with_labe
     assert shown("--labels", "--metric", "latency_p50_ms") == of_one > {"latency_p50_ms"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["trace", "prometheus", "why"])
 def test_store_wins_over_the_variable(command, store, tmp_path):
     refused(splitbrain(command, "@last", store=tmp_path))
@@ -54,7 +57,7 @@ def test_size_reads_the_runs_of_its_store(tmp_path):
     assert asked != splitbrain("size", file, "--json", store=tmp_path / "other").document
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_mystery_is_kept_in_its_store(tmp_path):
     assert splitbrain("mystery", "--store", tmp_path / "s", store=tmp_path / "other").code == 0
     assert list((tmp_path / "s" / "mysteries").iterdir())
@@ -67,6 +70,7 @@ def test_a_sweep_begins_with_its_seed(tmp_path):
     assert {run.plan.seed for run in runs(tmp_path / "s")} == {7, 8}
 
 
+@pytest.mark.slow
 def test_tip_opens_the_page_in_its_store(tmp_path, monkeypatch):
     opened: list[str] = []
     monkeypatch.setattr(webbrowser, "open", opened.append)

@@ -40,6 +40,7 @@ class TestRun:
         assert (run["fabric"], run["seed"], run["experiment"], run["virtual_s"]) == ("sim", 1, "small", 3.5)
         assert Path(run["dir"]).parent == tmp_path / "s"
 
+    @pytest.mark.costly
     def test_variants_are_compared_at_the_top_and_paired_by_seed(self, tmp_path: Path) -> None:
         lines = "['a.latency_p50_ms <= b.latency_p50_ms', 'availability >= 1% in 90% of runs', 'b: ok >= 1']"
         path = write(tmp_path, TWO.replace("[availability >= 1%]", lines))
@@ -53,6 +54,7 @@ class TestRun:
         assert [len(run["expect"]) for run in document["runs"]] == [0, 0, 1, 1]
         assert len({run["dir"] for run in document["runs"]}) == 4
 
+    @pytest.mark.costly
     @pytest.mark.parametrize(("sign", "code"), [("<=", 0), (">", 1)])
     def test_a_file_is_ok_if_the_cure_beats_the_naive_way_and_the_same_file_reversed_is_not(
         self, tmp_path: Path, sign: str, code: int
@@ -106,6 +108,7 @@ class TestRun:
         assert (len(plan.cluster.regions), plan.duration_ns) == (5, 2_000_000_000)
         assert runs[0]["params"]["cluster.nodes"] == "5"
 
+    @pytest.mark.costly
     def test_what_is_odd_about_the_file_is_told_before_it_runs(self, tmp_path: Path) -> None:
         file = write(tmp_path)
         assert "no effect" in splitbrain("run", file, "--set", "system.raft.staleness=1s", store=tmp_path).err

@@ -26,8 +26,8 @@ LINES = (
 LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
 LONG += ("maelstrom", "doctor")
 """The commands whose examples take more than seconds."""
-MARKS = dict.fromkeys(LONG, pytest.mark.long)
-MARKS |= dict.fromkeys(("tip", "claims"), (pytest.mark.long, pytest.mark.timeout(0)))  # up to ten minutes each
+MARKS = dict.fromkeys(LONG, pytest.mark.slow)
+MARKS |= dict.fromkeys(("tip", "claims"), (pytest.mark.slow, pytest.mark.timeout(0)))  # up to ten minutes each
 
 
 @pytest.fixture(autouse=True)
@@ -37,6 +37,7 @@ def _empty_folder(tmp_path, monkeypatch):
     monkeypatch.setattr("webbrowser.open", lambda _: True)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("width", [pytest.param(60, marks=pytest.mark.smoke), 80, 120])
 @pytest.mark.sampled(every=3)
 def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
@@ -93,6 +94,7 @@ def test_explain_keeps_the_table_of_a_docstring():
     assert re.search(r"^`read-committed` +the latest commit +nothing$", text, re.MULTILINE)
 
 
+@pytest.mark.costly
 def test_an_expectation_shows_both_of_its_sides(tmp_path):
     lines = "[availability >= 1%, latency_p50_ms <= 2 * latency_p50_ms, a.latency_p50_ms < b.latency_p50_ms]"
     group = splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines)), "--full").out
@@ -102,6 +104,7 @@ def test_an_expectation_shows_both_of_its_sides(tmp_path):
     assert re.search(r"measured [\d.]+%(?! against)", one)
 
 
+@pytest.mark.costly
 def test_compare_says_which_variant_an_expectation_is_about(tmp_path):
     lines = '["a: linearizable is valid", "b: linearizable is invalid", "b: availability >= 1%"]'
     splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines)))

@@ -14,6 +14,8 @@ from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.views.exporters.grafana.panels import panels_of
 from splitbrain.experiments.views.report.services import section
 
+pytestmark = pytest.mark.costly
+
 SHOP = """\
 name: shop
 services:
@@ -158,6 +160,7 @@ def test_prometheus_and_grafana_know_who_asked_whom(store: Path) -> None:
     assert {"Requests by service and caller", "Leaders"} <= {panel.title for panel in panels_of([run.plan])}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("command", "told"),
     [

@@ -26,7 +26,7 @@ from splitbrain.experiments.define.plan.actors import event_types
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.folder import JOURNALS, read_run
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(300)]
 
 WAITING = """\
 import time

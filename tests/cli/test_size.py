@@ -32,6 +32,7 @@ def test_sums_are_worked_out_for_the_figures_of_the_file_and_of_the_user(tmp_pat
     assert "splitbrain run" in splitbrain("size", file, store=tmp_path).out
 
 
+@pytest.mark.costly
 def test_a_run_confirms_the_sums_that_are_right_for_its_size(tmp_path):
     file = write(tmp_path, SIZED)
     assert splitbrain("run", file, store=tmp_path / "runs").code == 0
@@ -71,6 +72,7 @@ def sized(folder, text, *options, run=True):
     return splitbrain("size", file, "--json", store=folder / "runs").document["run"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("old", "new", "named"),
     [
@@ -87,6 +89,7 @@ def test_runs_from_before_an_edit_confirm_nothing_unless_it_changes_no_run(tmp_p
     assert [named in line for line in edited["outdated"]] == ([True] if named else [])
 
 
+@pytest.mark.costly
 def test_runs_from_before_an_edit_of_the_users_code_confirm_nothing(tmp_path):
     code = "from splitbrain.actors.service import Service\nclass Shop(Service):\n    async def on_read(self, *_):\n"
     write(tmp_path, code + "        return 1\n", "sized_shop.py")
@@ -97,6 +100,7 @@ def test_runs_from_before_an_edit_of_the_users_code_confirm_nothing(tmp_path):
     assert "sized_shop.py has changed" in line
 
 
+@pytest.mark.costly
 def test_a_later_run_of_another_variant_hides_no_measurement(tmp_path):
     text = SHORT.replace(": throughput", ": a.throughput") + "variants: {a: {}, b: {workload.calls.rate: 20/s}}\n"
     assert sized(tmp_path, text, "--variant", "b")["runs"] == []
@@ -104,6 +108,7 @@ def test_a_later_run_of_another_variant_hides_no_measurement(tmp_path):
     assert sized(tmp_path, text, "--variant", "b")["sums"]["done"]["confirmed"]
 
 
+@pytest.mark.costly
 def test_the_median_over_a_matrix_confirms_nothing(tmp_path):
     matrix = "matrix: {workload.calls.rate: [20/s, 200/s, 300/s]}\n"
     done = sized(tmp_path, SHORT + matrix)["sums"]["done"]

@@ -10,6 +10,8 @@ from support.stores.made_store import make_run, settle
 
 from splitbrain.benchmarks.run import SMALL
 
+pytestmark = pytest.mark.costly
+
 READS_FILES = ("splitbrain.experiments.define.spec.models",)
 JUDGES = ("numpy", "splitbrain.experiments.measure.checkers.table")
 RUNS = ("ray", "zmq", "splitbrain.cluster.sim.loop", "splitbrain.cluster.ray_fabric")

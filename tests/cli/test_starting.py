@@ -51,12 +51,14 @@ def test_the_help_names_every_command_on_one_screen():
     assert text.index("splitbrain run raft-vs-dynamo") < text.index("Main commands") < text.index("--version")
 
 
-@pytest.mark.parametrize("seeds", [1, pytest.param(30, marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [1, pytest.param(30, marks=pytest.mark.slow)])
 def test_the_expectations_of_raft_vs_dynamo_hold(seeds):
     result = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds, "--json")
     assert (result.code, len(result.document["runs"])) == (0, 2 * seeds)
 
 
+@pytest.mark.costly
 def test_a_copy_of_a_built_in_experiment_differs_only_in_name_and_has_no_description(tmp_path):
     for name in names_of_experiments():
         assert splitbrain("new", "123", "--from", name, "--force").code == 0
@@ -83,6 +85,7 @@ def test_a_copy_comes_with_its_go_module_and_the_command_that_builds_it(tmp_path
     assert {path.name for path in (tmp_path / "raft_store").iterdir()} == {"main.go", "store.go", "go.mod", "go.sum"}
 
 
+@pytest.mark.costly
 def test_a_copy_comes_with_the_files_that_it_builds_on(tmp_path):
     assert splitbrain("new", "mine", "--from", "dynamo-vs-cassandra").code == 0
     written = {path.name for path in tmp_path.iterdir() if path.is_file()}
@@ -117,6 +120,7 @@ def test_an_unknown_variant_is_refused(command):
     assert "did you mean raft?" in refused(splitbrain(command, "raft-vs-dynamo", "--variant", "rafd"))
 
 
+@pytest.mark.costly
 def test_a_hunt_searches_only_the_chosen_variant(tmp_path):
     text = TWO.replace("{cluster.fsync: 20ms}", "{system: {dynamo: {r: 1, w: 1}}, cluster.inside_region: 50ms}")
     file, options = write(tmp_path, text.replace("expect:", "#")), ("--runs", 4, "--jobs", 1, "--shrink", 0, "--json")

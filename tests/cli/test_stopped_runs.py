@@ -66,6 +66,7 @@ def test_a_closed_terminal_discards_what_is_written() -> None:
             os.write(terminal, b"lost")
 
 
+@pytest.mark.costly
 @skip_without("linux", "setsid")
 def test_closing_its_terminal_ends_a_run_as_ctrl_c_does(tmp_path: Path) -> None:
     screen, terminal = os.openpty()
@@ -99,6 +100,7 @@ def stopped_in(step: str, stop: type[BaseException], file: Path, store: Path) ->
             return
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("step", ["recorder.RunRecorder.finish", "analysis.judge_run"])
 @pytest.mark.parametrize(
     ("stop", "state", "ok"), [(Killed, "cut off", None), (KeyboardInterrupt, "interrupted", False)]
@@ -130,6 +132,8 @@ def signalled_in(step: str, number: int, patch: pytest.MonkeyPatch) -> None:
     patch.setattr(f"splitbrain.experiments.{step}", signalled)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("step", "state"),
     [
@@ -170,6 +174,7 @@ def test_a_second_signal_ends_the_measuring_of_harms_and_the_run_is_still_whole(
     assert (said.code, run.state, run.origin.run in said.err) == (130, "interrupted", True)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("step", ["cli.sweep.write_parquet", "cli.sweep._show"])
 def test_a_sweep_that_is_interrupted_after_its_runs_names_them(
     step: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -179,6 +184,7 @@ def test_a_sweep_that_is_interrupted_after_its_runs_names_them(
     assert f"2 runs stored: `splitbrain show {runs(tmp_path)[0].origin.group}`" in said.err
 
 
+@pytest.mark.costly
 def test_measuring_a_stopped_run_executes_none_of_its_code(tmp_path: Path) -> None:
     trace, store = tmp_path / "executed", tmp_path / "s"
     write(tmp_path, OWN.format(trace=str(trace)), "own.py")

@@ -34,6 +34,7 @@ def numbers(said: Said) -> list[int]:
 
 
 class TestList:
+    @pytest.mark.costly
     @pytest.mark.parametrize(
         ("args", "expected"),
         [
@@ -199,6 +200,7 @@ class TestSql:
         rows = self.rows(store, "SELECT value FROM settings WHERE run = '00000000' AND path = 'system.raft.pre_vote'")
         assert rows == [{"value": "false"}]
 
+    @pytest.mark.costly
     @pytest.mark.parametrize("table", VIEWS)
     def test_every_table_has_the_columns_that_are_documented(self, real: Path, store: Path, table: str) -> None:
         for of in (real, store):
@@ -208,11 +210,13 @@ class TestSql:
             assert {name: told[name] for name in documented} == documented
             assert table == "runs" or told.keys() == documented.keys()
 
+    @pytest.mark.sampled(every=3)
     @pytest.mark.parametrize("table", VIEWS)
     def test_every_table_of_real_runs_has_rows_of_both(self, real: Path, table: str) -> None:
         (row,) = self.rows(real, f"SELECT count(*) AS n, count(DISTINCT run) AS runs FROM {table}")
         assert (row["n"] > 1, row["runs"]) == (True, 2)
 
+    @pytest.mark.costly
     @pytest.mark.parametrize("example", EXAMPLES)
     def test_the_examples_of_the_document_are_answered(self, real: Path, example: str) -> None:
         assert isinstance(self.rows(real, example), list)
@@ -226,6 +230,7 @@ class TestSql:
         assert splitbrain("sql", "--json", store=store).document["tables"].keys() == VIEWS.keys()
         assert all(example in splitbrain("sql", store=store).out for example in EXAMPLES)
 
+    @pytest.mark.sampled(every=4)
     @pytest.mark.parametrize(
         ("select", "says"),
         [
@@ -267,6 +272,8 @@ class TestExport:
         assert "is cut off" in said.err
         assert "0 rows" in said.out
 
+    @pytest.mark.costly
+    @pytest.mark.sampled(every=2)
     @pytest.mark.parametrize("table", VIEWS)
     def test_a_table_as_parquet_and_csv_has_the_same_rows(self, real: Path, tmp_path: Path, table: str) -> None:
         counts = []

@@ -12,6 +12,7 @@ QUICK = SMALL.replace("3s", "2s")
 NUMBERS = ",".join(map(str, range(3, 1003)))
 
 
+@pytest.mark.costly
 def test_the_grid_is_run_summed_up_and_kept_as_one_row_a_run(tmp_path: Path) -> None:
     grid = ("--over", "cluster.nodes=3,5", "--over", "cluster.fsync=0ms,5ms")
     asked = ("sweep", write(tmp_path, QUICK), *grid, "--seeds", 2, "--json")
@@ -55,6 +56,7 @@ def test_a_point_that_does_not_hold_is_exit_code_1_and_no_lost_one(tmp_path: Pat
     assert said.document["lost"] == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("args", "says"),
     [
@@ -87,6 +89,7 @@ def test_an_axis_that_makes_variants_equal_is_refused(tmp_path: Path) -> None:
     assert "variants.b.cluster.fsync" in refused.err
 
 
+@pytest.mark.costly
 def test_a_variant_of_another_system_runs_once_and_is_compared_at_each_point(tmp_path: Path) -> None:
     variants = "variants: {a: {}, b: {system: dynamo}}\n"
     compared = QUICK.replace("availability >= 1%", "a.operations + b.operations > 0")

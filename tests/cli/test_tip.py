@@ -29,7 +29,7 @@ def kept_runs(store: Path) -> int:
     return len((store / "tips/queue.jsonl").read_text().splitlines())
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_made_twice(tmp_path):
     asked = ("tip", write(tmp_path, QUEUE, "queue.yaml"), "--seeds", 2)
     said = splitbrain(*asked, "--json", store=tmp_path / "s")
@@ -45,7 +45,7 @@ def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_mad
     assert kept_runs(tmp_path / "s") == runs
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     file = write(tmp_path, QUEUE.replace("rate: 30/s", "rate: 31/s").partition("matrix")[0], "queue.yaml")
     store = tmp_path / "s"
@@ -63,6 +63,8 @@ def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     assert len(names) == len(set(names))
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("text", "options", "says"),
     [
@@ -109,7 +111,7 @@ def test_a_size_on_each_side_of_the_tipping_point_is_run_on_ray(tmp_path, ray_si
     assert Path(above["run"], "summary.json").exists()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_what_was_found_is_told_though_ray_fails(tmp_path, monkeypatch):
     def fail(*_):
         raise FabricError("no room")

@@ -14,6 +14,8 @@ from support.waiting import until
 from splitbrain.experiments.run import batch as batches
 from splitbrain.experiments.tools.capacity.tip import confirm
 
+pytestmark = pytest.mark.costly
+
 OUTAGE = """\
 name: outage
 cluster: {nodes: 1}
@@ -64,7 +66,7 @@ def test_a_size_on_each_side_of_the_breaking_point_is_run_on_ray(tmp_path, monke
     assert opened == [Path(said.document["page"]).as_uri()]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     asked, store = ("tip", write(tmp_path, OUTAGE), *BY_EXPECT, "--seeds", 30), tmp_path / "s"
     saved = store / "tips/outage.expect.jsonl"

@@ -44,6 +44,7 @@ warm_up: 1s
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("record", ["events", "history"])
 def test_the_function_the_failure_and_the_count_are_named(tmp_path: Path, record: str) -> None:
     (tmp_path / "pay.py").write_text(CODE)

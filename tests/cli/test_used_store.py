@@ -90,7 +90,7 @@ COMMANDS = {
     "hunt": ("--runs", 4, "--orders", 0, "--shrink", 0, "--jobs", 1, "--resume"),
     "tip": ("--seeds", 1),
 }
-SEARCHES = [pytest.param(command, marks=pytest.mark.long) for command in ("hunt", "tip")]
+SEARCHES = [pytest.param(command, marks=pytest.mark.slow) for command in ("hunt", "tip")]
 
 
 def interrupt(_):
@@ -149,6 +149,7 @@ class Project:
         return used.err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["sweep", "run", *SEARCHES])
 def test_interrupted_work_is_reused_only_until_an_edit(tmp_path, command):
     project, name = Project(tmp_path, command), random.Random(command).choice(list(FILES)[1:])
@@ -160,6 +161,7 @@ def test_interrupted_work_is_reused_only_until_an_edit(tmp_path, command):
     assert f"{name.removeprefix('code/')} changed" in project.check()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["sweep", *SEARCHES])
 def test_finished_work_runs_again(tmp_path, monkeypatch, command):
     project = Project(tmp_path, command)
@@ -168,6 +170,7 @@ def test_finished_work_runs_again(tmp_path, monkeypatch, command):
     assert project.verdict(project.call()) != before
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "is_interrupted"), [("code/db.py", False), (SETTING, False), (SETTING, True)])
 def test_a_table_that_runs_again_names_the_edited_file(tmp_path, name, is_interrupted):
     project = Project(tmp_path, "run")
@@ -176,6 +179,7 @@ def test_a_table_that_runs_again_names_the_edited_file(tmp_path, name, is_interr
     assert project.call().err.count(f"{name.removeprefix('code/')} changed") == 1
 
 
+@pytest.mark.costly
 def test_a_finished_hunt_of_a_built_in_system_stands_until_its_profile_changes(tmp_path):
     def hunt():
         return splitbrain("hunt", file, *COMMANDS["hunt"], "--runs", 1, store=tmp_path / "runs").err
@@ -192,6 +196,7 @@ def test_a_finished_hunt_of_a_built_in_system_stands_until_its_profile_changes(t
     assert "far.csv changed" in hunt()
 
 
+@pytest.mark.slow
 def test_a_finished_hunt_with_findings_runs_again(tmp_path, monkeypatch):
     project = Project(tmp_path, "hunt")
     for is_broken in (1, 0):
@@ -199,6 +204,7 @@ def test_a_finished_hunt_with_findings_runs_again(tmp_path, monkeypatch):
         assert project.call().code == is_broken
 
 
+@pytest.mark.slow
 def test_the_list_of_groups_names_a_changed_data_file(tmp_path):
     project = Project(tmp_path, "run")
     for _ in range(2):
@@ -207,7 +213,7 @@ def test_the_list_of_groups_names_a_changed_data_file(tmp_path):
     assert "file .hidden" in splitbrain("list", "groups", store=tmp_path / "used").out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("command", COMMANDS)
 @pytest.mark.parametrize(
     "files", [FILES, pytest.param(FILES_OF_PROGRAM, marks=needs_stepper)], ids=["class", "program"]

@@ -74,6 +74,7 @@ def joined(parts):
     return negated | st.builds(both, parts, parts, st.sampled_from(("AND", "or")))
 
 
+@pytest.mark.costly
 @settings(max_examples=25, deadline=None)
 @given(st.recursive(terms(), joined, max_leaves=5))
 def test_a_condition_selects_the_runs_in_which_it_is_true(store, condition):
@@ -81,6 +82,7 @@ def test_a_condition_selects_the_runs_in_which_it_is_true(store, condition):
     assert matching(store, text) == {seed for seed, truth in enumerate(truths) if truth == 1}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("condition", "count"),
     [
@@ -108,6 +110,7 @@ def test_what_an_expectation_can_not_know_selects_no_run(tmp_path):
     assert matching(tmp_path, "downtime_ms < 1000") == {0, 1, 2}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("condition", "says"),
     [
@@ -140,6 +143,7 @@ def test_a_mistake_is_named_with_its_remedy(store, condition, says):
 WORDS = "availability seed nope cluster.fsync a.failed > = 9% 5ms 1 'x' ' \" ( ) [op=write] AND NOT is valid , : ; -- *"
 
 
+@pytest.mark.costly
 @settings(max_examples=25, deadline=None)
 @given(st.lists(st.sampled_from(WORDS.split()), max_size=6).map(" ".join))
 def test_no_error_of_the_database_reaches_the_user(store, condition):
@@ -168,6 +172,7 @@ expect: ["latency_p99_ms[op=write] < 25ms"]
 """
 
 
+@pytest.mark.slow
 def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_kept(tmp_path):
     (tmp_path / "swept.yaml").write_text(SWEPT)
     store = tmp_path / "runs"
@@ -192,6 +197,7 @@ def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_k
         assert says in page.read_text()
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("condition", "seeds_by_fsync"),
     [

@@ -71,6 +71,7 @@ def terms(draw):
     return f"{path} {sign} {quote}{value}{quote}", seeds, messages_of_set(path, value)
 
 
+@pytest.mark.costly
 @settings(max_examples=20, deadline=None)
 @given(terms(), terms(), st.sampled_from(("", " IS TRUE")))
 def test_a_condition_is_refused_exactly_if_set_refuses_a_value(store, first, second, sql_after_value):
@@ -82,6 +83,7 @@ def test_a_condition_is_refused_exactly_if_set_refuses_a_value(store, first, sec
         assert selected(store, condition) == first[1] | (set(range(4)) - second[1])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("condition", "says"),
     [
@@ -106,6 +108,7 @@ def test_an_impossible_value_is_refused(store, condition, says):
         selected(store, condition)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("condition", "count"),
     [

@@ -73,6 +73,7 @@ def runs_of(path, store, *options):
     return {(plan.variant, plan.scenario.name, plan.seed): Run(plan, summary) for plan, summary in runs}
 
 
+@pytest.mark.slow
 def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_other_designs_alone(tmp_path):
     path, store = written(tmp_path, TABLE), tmp_path / "runs"
     before = runs_of(path, store)
@@ -92,6 +93,7 @@ def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_o
     assert result.design_cell.gravity < whole([before["slow", "down", 1]]).gravity
 
 
+@pytest.mark.slow
 def test_a_change_that_answers_more_but_loses_more_writes_gets_no_line_to_paste(tmp_path, monkeypatch):
     lower_quorums = SettingChange({"system.dynamo.r": "1", "system.dynamo.w": "1"})
     monkeypatch.setattr("splitbrain.experiments.tools.debug.advice.trials.changes_for", lambda *_: [lower_quorums])
@@ -121,6 +123,7 @@ def test_one_more_lost_write_or_failed_check_bars_a_change_and_nothing_else_does
     assert len(found) == sum(new > old for old, new in zip(totals(before), totals(after), strict=True))
 
 
+@pytest.mark.costly
 def test_the_diagnosis_is_printed_before_any_change_is_tried_and_a_flag_stops_there(tmp_path, monkeypatch):
     def interrupt(*_):
         raise KeyboardInterrupt
@@ -134,6 +137,7 @@ def test_the_diagnosis_is_printed_before_any_change_is_tried_and_a_flag_stops_th
     assert skipped.out == interrupted.out + "No change was tried: --no-changes was given.\n"
 
 
+@pytest.mark.costly
 def test_a_cell_without_harm_gets_no_rerun(tmp_path):
     said = splitbrain("why", written(tmp_path, TABLE), "--variant", "fast", "--scenario", "calm", store=tmp_path)
     assert "no impact to reduce" in said.out
@@ -146,6 +150,7 @@ def test_a_file_with_several_designs_needs_a_variant(tmp_path):
     assert "fast, slow; choose one with --variant" in " ".join(said.err.split())
 
 
+@pytest.mark.slow
 def test_a_stored_run_is_repeated_with_its_sets_and_keeps_the_released_keys(tmp_path):
     store = tmp_path / "runs"
     options = ("--set", "check=[linearizable]", "--set", "system.dynamo.r=1", "--set", "chaos.0.at=1200ms")
@@ -158,6 +163,7 @@ def test_a_stored_run_is_repeated_with_its_sets_and_keeps_the_released_keys(tmp_
     assert best["sets"]["system.dynamo.w"] != "all"
 
 
+@pytest.mark.costly
 def test_a_bare_plan_has_harms_and_events_but_no_changes(tmp_path):
     splitbrain("run", written(tmp_path, PLAIN), store=tmp_path / "runs")
     plan = shutil.copy(find_run(tmp_path / "runs", "@last").path / "plan.json", tmp_path / "bare.json")
@@ -187,6 +193,7 @@ def design_of(path):
     return design_in(path, load_changed(path, Changes())[1][0], {})
 
 
+@pytest.mark.costly
 def test_each_time_of_a_users_class_is_halved(tmp_path):
     (tmp_path / "own.py").write_text(
         "from splitbrain.actors.protocols.raft.raft import Raft\n"
@@ -221,6 +228,7 @@ def test_concerns_are_the_kinds_of_harms_and_causes():
     assert set(get_args(Concern)) == {*get_args(Kind), *get_args(CauseKind)}
 
 
+@pytest.mark.costly
 def test_each_declared_alternative_is_valid():
     kinds = (SYSTEMS[name].settings_type for name in SYSTEMS)
     every = {

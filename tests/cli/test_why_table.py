@@ -6,6 +6,8 @@ from support.command import splitbrain, write
 from splitbrain.experiments.tools.search.counterexample.counts import FAILED, SLOW, Counts
 from splitbrain.experiments.tools.search.counterexample.why_table import WhyRow
 
+pytestmark = pytest.mark.costly
+
 RAFT = """
 name: quorum
 cluster: {nodes: 3}
@@ -62,6 +64,7 @@ def why(tmp_path, *words):
     return said(tmp_path, "why", *words, "--no-changes")
 
 
+@pytest.mark.slow
 def test_the_last_group_gets_a_table_for_each_design_over_five_seeds(tmp_path):
     said(tmp_path, "run", write(tmp_path, RAFT + SLOW_THEN_KILLED + TWO_DESIGNS))
     designs = why(tmp_path, "--json").document["designs"]

@@ -44,6 +44,7 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return write(tmp_path / "here", "", "out.txt").parent
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_full_disk_is_one_error_and_leaves_the_old_file(command: str, store: Path, folder: Path) -> None:
     name = "out.yaml" if command.startswith("new") else "out.txt"
@@ -67,6 +68,7 @@ def test_a_run_on_a_full_disk_leaves_no_draft(command: str, store: Path, tmp_pat
     assert [path.name for path in tmp_path.rglob(".*") if path.name not in (".index", ".groups")] == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("form", ["edn", "csv"])
 def test_a_pipe_gets_what_a_file_gets(form: str, store: Path, folder: Path) -> None:
     reader, writer = os.pipe()

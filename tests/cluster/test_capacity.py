@@ -44,6 +44,7 @@ def sojourns_ns(setup: Setup) -> list[float]:
     return [entry.time_ns - entry.item.sent_ns for entry in entries if isinstance(entry.item, Done)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("load", [0.3, 0.6, 0.8])
 @pytest.mark.sampled(every=2)
 def test_random_service_times_give_the_sojourn_of_an_mm1_queue(load: float) -> None:
@@ -52,6 +53,7 @@ def test_random_service_times_give_the_sojourn_of_an_mm1_queue(load: float) -> N
     assert within(sojourns_ns(open_setup(load, random_size=True, jobs=20_000)), service_ns / (1 - load), narrow=0.3)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("load", [0.3, 0.6, 0.8])
 @pytest.mark.sampled(every=2)
 def test_constant_service_times_give_the_sojourn_of_an_md1_queue(load: float) -> None:
@@ -144,6 +146,7 @@ def mean_value_analysis(customers: int, stations: int, think: float, service: fl
     return throughput
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("customers", "stations"), [(1, 1), (6, 1), (25, 1), (3, 2), (12, 2)])
 @pytest.mark.sampled(every=2)
 def test_a_closed_network_has_the_throughput_of_mean_value_analysis(customers: int, stations: int) -> None:
@@ -336,6 +339,7 @@ def departures_ns(jobs: list[tuple[int, int]], cores: int) -> list[int]:
     return through
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("cores", [1, 2, 3, 8])
 @pytest.mark.parametrize("loop", [SimLoop, FastLoop])
 def test_each_idle_core_takes_the_job_that_has_waited_longest(cores: int, loop: type[SimLoop]) -> None:

@@ -15,6 +15,8 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.checked_values import CheckingNode, with_checked_values
 from splitbrain.experiments.define.spec import InvalidFile
 
+pytestmark = pytest.mark.costly
+
 SYSTEM = """\
 from typing import Any, NamedTuple
 

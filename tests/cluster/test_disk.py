@@ -2,6 +2,7 @@
 
 from random import Random
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -85,6 +86,7 @@ def test_a_record_survives_whole_or_not_at_all(records: list[Record], draw: Rand
     assert facts.get("first") == facts.get("last")
 
 
+@pytest.mark.costly
 @given(RECORDS, RECORDS)
 def test_a_sync_covers_what_was_written_before_it_began_and_nothing_later(
     before: list[Record], during: list[Record]

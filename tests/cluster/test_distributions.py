@@ -75,6 +75,7 @@ def test_a_tail_reaches_one_in_a_million():
     assert draw_ns(parsed(PARETO), int((1 - 1e-6) * 2**64)) == pytest.approx(10 * SECOND, rel=1e-3)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("text", SHARES_BELOW)
 def test_a_busy_link_has_the_percentiles_of_the_formula(tmp_path, text):
     network = InMemoryRun(plan_with(tmp_path, f"nodes: 2, latency: {text}")).loop.network

@@ -47,6 +47,8 @@ def random_lines(rng: random.Random) -> str:
     return "".join(f"{rng.choice(('', '', '/', '!'))}{glob}{rng.choice(('', '', '/'))}\n" for glob in globs)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("is_linked", [False, True])
 @pytest.mark.parametrize("setting", ["default", "xdg", "global", "included", "local"])
 def test_a_file_is_sent_if_git_would_add_it(setting, is_linked, repository, home, monkeypatch):

@@ -64,6 +64,7 @@ def test_the_history_outlives_a_crash_but_not_its_run(fsync: str, tmp_path: Path
     assert (right.reasons, right.decided) == ({}, ("invariants",))
 
 
+@pytest.mark.costly
 def test_a_vote_counts_only_if_it_has_survived_a_crash_during_its_sync(tmp_path: Path) -> None:
     def outcomes(name: str) -> set[bool]:
         return {bool(trial(tmp_path, name, crash="15ms", seed=seed).violated) for seed in range(10)}

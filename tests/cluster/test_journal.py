@@ -3,6 +3,7 @@
 from contextlib import suppress
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -39,6 +40,7 @@ def test_a_journal_is_read_whole_in_whatever_portions_it_grows(tmp_path_factory,
     assert len(read) == 5
 
 
+@pytest.mark.costly
 def test_a_flipped_bit_is_an_error_or_changes_nothing_and_a_cut_is_no_error(tmp_path):
     path = tmp_path / "h0-0.msgpack"
     with Journal(path, host="h0", origin_ns=100, flush_at=2) as journal:

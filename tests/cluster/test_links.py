@@ -71,6 +71,7 @@ def test_a_duplicates_copy_comes_behind_its_original() -> None:
 # draws
 
 
+@pytest.mark.costly
 @given(st.lists(st.lists(RULES, max_size=3), min_size=1, max_size=6), st.integers(0, 1000))
 @settings(max_examples=60)
 def test_whatever_faults_are_laid_the_links_draws_stay_where_they_were(phases: list[list[LinkRule]], seed: int) -> None:
@@ -239,6 +240,7 @@ def gamma2_quantile(p: float) -> float:
     return low
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("share", [0.05, 0.25, 0.75, 0.9, 0.99])
 @pytest.mark.parametrize("name", ["aws-2025", "gcp-2020", "azure-2026", "textbook"])
 def test_sampled_percentiles_are_the_profiles_gamma(name: str, share: float) -> None:

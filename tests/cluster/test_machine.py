@@ -18,6 +18,8 @@ from splitbrain.cluster.models.capacity import Cost, MachineModel
 from splitbrain.cluster.models.codec import size_bytes
 from splitbrain.cluster.models.latency import load_profile
 
+pytestmark = pytest.mark.costly
+
 SERVICE_NS = BODY * 1000
 
 

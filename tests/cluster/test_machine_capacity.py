@@ -43,6 +43,7 @@ CAPACITIES = st.builds(
 SLOW = Capacity(fsync_ns=3 * MS, costs=MachineModel(cores=2, turn_ns=100_000, handle=Cost(25_000, 2.0)))
 
 
+@pytest.mark.costly
 @given(capacity=CAPACITIES)
 def test_a_profile_comes_back_from_its_file(capacity: Capacity, tmp_path_factory: pytest.TempPathFactory) -> None:
     path = tmp_path_factory.mktemp("capacity") / "machine.yaml"

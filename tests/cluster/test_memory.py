@@ -18,6 +18,7 @@ SYSTEMS: dict[str, dict[str, Any]] = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", sorted(SYSTEMS))
 def test_four_times_the_time_takes_no_more_memory(system: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Blocks of memory in use after 2 and after 8 s of 200 operations a second. A system must compact its own log."""

@@ -70,6 +70,7 @@ def document(kind, **keys):
     return {"name": "o", "cluster": {"nodes": 3}, "system": system, "workload": "register", "duration": "9s"} | keys
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(10))
 def test_timers_fire_in_order_and_no_message_overtakes_its_save(seed):
     base = ordered(document(Witness), [])

@@ -21,6 +21,7 @@ def all_placements(clients, voters, round_trip):
             yield max(round_trip(client, leader) for client in clients) + commit
 
 
+@pytest.mark.costly
 @given(st.data())
 def test_one_placement_a_leader_finds_what_looking_at_all_does(data):
     trips = {(one, other): data.draw(st.integers(1, 300)) for one in REGIONS for other in REGIONS}

@@ -104,6 +104,7 @@ print(carry_out(parcel).finished.summary.digest)
 """
 
 
+@pytest.mark.slow
 def test_a_task_without_the_folder_gives_the_same_run(tmp_path, monkeypatch):
     write_files(mine := tmp_path / "mine")
     monkeypatch.chdir(mine)

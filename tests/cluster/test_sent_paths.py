@@ -51,6 +51,7 @@ def project(tmp_path, monkeypatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.slow
 @skip_without("git")
 def test_a_file_is_sent_if_git_would_add_it_or_rayignore_asks_for_it(tmp_path):
     trees = {tmp_path / str(seed): random_tree(random.Random(seed)) for seed in range(TREES)}
@@ -105,6 +106,7 @@ def test_a_program_gets_its_builds_and_dependencies_but_no_secrets(project):
     assert sent(project, {"program": {"command": "node dist/main.js secrets/named"}}) == set(needed)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("ignore_file", [".gitignore", ".rayignore"])
 @pytest.mark.parametrize("whole", ["", "lib/", "lib/*", "**/lib/**", "*.js", "[Dd]ebug/"])
 def test_what_a_line_names_inside_a_build_stays_whatever_ignores_the_whole(project, ignore_file, whole):

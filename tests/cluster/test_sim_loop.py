@@ -233,11 +233,14 @@ def busy(seed: int = 1, lines: Any = ()) -> Run:
     return simulate_plainly(raft_setup(Raft, seed=seed, duration_ns=2 * SECOND), Script(lines), with_digest=True)
 
 
+@pytest.mark.slow
 def test_the_same_setup_gives_the_same_digest_and_another_seed_another() -> None:
     assert busy().digest == busy().digest
     assert busy().digest != busy(seed=2).digest
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "lever",
     [
@@ -252,6 +255,7 @@ def test_the_digest_tells_a_run_from_one_in_which_anything_else_happened(lever: 
     assert busy().digest != busy(lines=[(SECOND, lever)]).digest
 
 
+@pytest.mark.costly
 def test_watching_a_run_does_not_change_it() -> None:
     setup = raft_setup(Raft, duration_ns=2 * SECOND)
     plain = simulate_plainly(setup, with_digest=True)

@@ -79,6 +79,7 @@ def assert_counts_add_up(run):
     assert run.loop.sent == run.loop.delivered + run.loop.dropped + under_way
 
 
+@pytest.mark.costly
 @settings(max_examples=10)
 @given(
     st.lists(st.tuples(RULES, st.integers(0, 900), st.integers(901, 1500)), min_size=1, max_size=3),
@@ -97,7 +98,7 @@ def test_every_message_arrives_once_intact_and_in_order(spans, rtt_ns, seed, mac
     assert_counts_add_up(run)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @settings(max_examples=10)
 @given(RULES, st.integers(1, 1500), st.integers(1, 1000), st.sampled_from((300 * MS, 60 * SECOND)), MACHINES)
 def test_restarts_and_timeouts_keep_the_order_and_the_connection_recovers(rule, at_ms, down_ms, timeout_ns, machine):

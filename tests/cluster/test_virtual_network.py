@@ -84,6 +84,7 @@ def pair():
     return pair
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(20))
 def test_streams_survive_loss_duplicates_reordering_and_corruption(seed):
     rng, pair, streams, read = Random(seed), Pair(), [b"", b""], [0, 0]

@@ -59,6 +59,7 @@ def recoveries(savers: Ended, node: int) -> list[Heard]:
     return [e.item for e in savers.of(Heard, node) if e.item.sender == node]
 
 
+@pytest.mark.costly
 def test_no_peer_ever_hears_of_a_save_that_a_crash_undoes(savers: Ended) -> None:
     """What a node finds on its disk is at least the largest number that a peer ever heard of it before."""
     for node in range(4):
@@ -69,6 +70,7 @@ def test_no_peer_ever_hears_of_a_save_that_a_crash_undoes(savers: Ended) -> None
     assert [len(recoveries(savers, node)) for node in range(4)] == [3, 2, 3, 1]
 
 
+@pytest.mark.costly
 def test_a_host_runs_on_while_one_of_its_nodes_is_down(savers: Ended) -> None:
     """n2 and n4 speak while n1 and n3, which share their hosts, are crashed."""
     for crashed, housemate in ((0, 1), (2, 3)):
@@ -80,6 +82,7 @@ def test_a_host_runs_on_while_one_of_its_nodes_is_down(savers: Ended) -> None:
         assert not [e for e in savers.of(Heard, crashed) if stopped < e.time_ns < started]
 
 
+@pytest.mark.costly
 def test_the_process_is_killed_when_the_last_node_of_its_host_crashes(savers: Ended, fabric: str) -> None:
     """And the record says how each node went."""
     if fabric == "sim":
@@ -138,6 +141,7 @@ def test_no_term_has_two_leaders(raft: tuple[Ended, Recording]) -> None:
     assert max(e.item.term for e in ended.of(RoleChanged)) >= 2, "crashed leaders were replaced"
 
 
+@pytest.mark.costly
 def test_no_acknowledged_append_is_lost(raft: tuple[Ended, Recording]) -> None:
     _, recording = raft
     assert lost_appends(recording.history) == []

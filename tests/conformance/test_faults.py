@@ -108,6 +108,7 @@ def test_messages_arrive_in_the_order_of_sending(ended: Ended, link: tuple[int, 
     assert first == sorted(first)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("link", LINKS)
 def test_a_trip_takes_the_profiles_time(ended: Ended, fabric: str, link: tuple[int, int]) -> None:
     table = load_profile("aws-2025").trip(REGIONS[link[0]], REGIONS[link[1]]).table()

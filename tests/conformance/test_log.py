@@ -50,6 +50,7 @@ def restart_under_load(run_on: RunOn, duration_ns: int) -> Ended:
     return run_on(setup, Controller(steps, seed=1, duration_ns=duration_ns))
 
 
+@pytest.mark.costly
 def test_a_rolling_restart_under_load_loses_and_doubles_nothing(run_on: RunOn) -> None:
     for duration_ns in (9 * SECOND, 27 * SECOND, 81 * SECOND):  # a busy machine takes seconds to start a process
         ended = restart_under_load(run_on, duration_ns)
@@ -68,7 +69,7 @@ def test_a_rolling_restart_under_load_loses_and_doubles_nothing(run_on: RunOn) -
     assert verdict.valid is True, verdict.reason
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_unsynced_records_survive_a_kill_of_all_brokers(run_on: RunOn) -> None:
     """Some are synced before the kill, and the others are in the page cache."""

@@ -13,7 +13,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.experiments.measure.workloads.register import Register
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(120)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(120)]
 END_NS = 9 * SECOND
 
 

@@ -13,7 +13,7 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import FaultHealed, NodeStarted
 
 N1, N2, N3 = range(3)
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.slow
 
 
 def step(at_ms, fault, for_ms, **settings):

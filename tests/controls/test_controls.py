@@ -186,6 +186,7 @@ def idle_cases():
             yield pytest.param(row, bug, id=f"{name}-{bug}", marks=needs_stepper if is_for_programs(row) else ())
 
 
+@pytest.mark.sampled(every=38)
 @pytest.mark.parametrize(("row", "bug"), list(idle_cases()))
 def test_a_store_that_does_nothing_never_passes_without_a_word(row, bug):
     document = experiment(row, bug)
@@ -208,6 +209,7 @@ def test_reads_that_miss_all_writes_are_unknown_unless_the_run_is_short(duration
     assert "no read saw any write" in clauses_of(trial.gaps)
 
 
+@pytest.mark.costly
 @needs_stepper
 @pytest.mark.parametrize(("bug", "untested"), [(RIGHT, []), (DROPS_COMMITS, ["no read saw any committed offset"])])
 def test_a_log_that_drops_its_offsets_is_named(bug, untested):
@@ -215,6 +217,7 @@ def test_a_log_that_drops_its_offsets_is_named(bug, untested):
     assert list(clauses_of(trial.gaps)) == untested
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", [RIGHT, UNREPLICATED, APPLIES_REFUSED, DROPS, FORGETS])
 def test_requests_by_hand(bug, tmp_path):
     document = experiment(Row(BY_HAND, stores.Registers, "linearizable", ()), bug) | {"duration": "1s"}
@@ -226,6 +229,8 @@ def test_requests_by_hand(bug, tmp_path):
         assert sim.finish().ok is (bug == RIGHT)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=35)
 @pytest.mark.parametrize(("row", "bug"), CASES)
 def test_a_few_seeds(row, bug):
     verdicts = (simulated_verdict(row, bug, seed) for seed in range(2))
@@ -235,7 +240,7 @@ def test_a_few_seeds(row, bug):
         assert False in verdicts
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(("row", "bug"), CASES)
 def test_twenty_seeds(row, bug):
     verdicts = [simulated_verdict(row, bug, seed) for seed in range(20)]
@@ -247,7 +252,7 @@ def test_twenty_seeds(row, bug):
 
 @needs()
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(("row", "bug"), [case for case in CASES if has_real_server(case.values[0])])
 def test_a_real_server(row, bug, tmp_path):
     document = experiment(row, bug, is_real=True)

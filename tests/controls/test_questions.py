@@ -7,6 +7,8 @@ from support.toolchains import needs_stepper
 
 from splitbrain.experiments.measure.checkers import CHECKERS
 
+pytestmark = pytest.mark.costly
+
 WRITES = [(0, "w", 1), (1, "w", 2), (2, "w", 3)]
 
 

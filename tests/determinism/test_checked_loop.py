@@ -2,6 +2,8 @@
 
 from typing import Any
 
+import pytest
+
 from splitbrain.experiments.run.trial import try_document
 
 DOCUMENT: dict[str, Any] = {
@@ -30,11 +32,13 @@ def test_looking_changes_nothing() -> None:
         assert not looked.violated
 
 
+@pytest.mark.costly
 def test_what_only_grows_and_goes_back_is_told() -> None:
     told = [run(["invariants"], seed, "match-goes-back").reasons.get("invariants", "") for seed in range(5)]
     assert any("match of node" in reason and "only grows" in reason for reason in told)
 
 
+@pytest.mark.costly
 def test_an_assertion_that_does_not_hold_is_told_by_its_sentence() -> None:
     told = [run(["invariants"], seed, "next-not-above-match").reasons.get("invariants", "") for seed in range(8)]
     assert any("a follower is not sent what it is known to hold" in reason for reason in told)

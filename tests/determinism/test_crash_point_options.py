@@ -4,6 +4,8 @@ import pytest
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 WORKLOAD = {"clients": 3, "rate": "300/s", "keys": 4, "mix": {"read": "97%", "write": "3%"}, "read_at": "near"}
 
 

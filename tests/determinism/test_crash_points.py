@@ -57,6 +57,7 @@ def test_every_system_that_runs_alone_has_a_plan_here() -> None:
     assert set(PLANS) == set(PROTOCOLS)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", sorted(PLANS))
 @pytest.mark.sampled(every=4)
 def test_a_system_recovers_at_each_of_its_crash_points(system: str) -> None:
@@ -73,6 +74,7 @@ def test_the_writes_of_a_run_are_those_of_its_servers_in_order_of_time() -> None
     assert max(write.unsynced for write in writes) > 1
 
 
+@pytest.mark.costly
 def test_a_file_asks_for_all_crash_points(tmp_path: Path) -> None:
     experiment = {
         "name": "points",
@@ -188,6 +190,7 @@ def test_a_keeper_behind_the_barrier_loses_nothing_that_it_acknowledged_at_any_p
     assert losses(Keeper) == []
 
 
+@pytest.mark.costly
 def test_a_keeper_beside_the_barrier_loses_what_it_acknowledged() -> None:
     """And only where the crash keeps less than all that was written."""
     found = losses(HastyKeeper)

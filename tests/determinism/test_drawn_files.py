@@ -38,7 +38,7 @@ def run_twice(first: int, count: int) -> tuple[dict[int, str], dict[int, str]]:
     return told(forward), told(backward)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_some_drawn_files_end_alike_in_two_processes():
     """Digests, verdicts, metrics and expectations. No two files are the same run."""
     forward, backward = run_twice(0, SOME)
@@ -46,7 +46,7 @@ def test_some_drawn_files_end_alike_in_two_processes():
     assert len(set(forward.values())) == SOME
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(3600)
 def test_fifty_unseen_files_end_alike_in_two_processes():
     forward, backward = run_twice(FIRST, UNSEEN)
@@ -54,7 +54,7 @@ def test_fifty_unseen_files_end_alike_in_two_processes():
     assert len(set(forward.values())) == UNSEEN
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_fifty_files_have_every_fault_system_and_workload_among_them():
     drawn: Counter[str] = Counter()
     for number in range(FIRST, FIRST + UNSEEN):

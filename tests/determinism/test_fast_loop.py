@@ -50,6 +50,7 @@ def run(kind: type[SimLoop], plan: Plan) -> tuple[SimLoop, list[Entry]]:
     return loop, journal.entries
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("first", range(0, 60, 10))
 @pytest.mark.sampled(every=4)
 def test_all_loops_give_one_digest_one_journal_and_one_count(first: int) -> None:

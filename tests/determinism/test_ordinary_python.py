@@ -78,6 +78,8 @@ ONLY_ONCE = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("kind", ONLY_ONCE)
 def test_each_run_begins_with_the_state_of_the_loaded_file(kind: str, tmp_path: Path) -> None:
     module, start = ONLY_ONCE[kind]
@@ -102,6 +104,7 @@ def test_invariants_that_are_never_called_do_not_pass(method: str, reason: str, 
     assert reason in try_document(file).unknown["invariants"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("method", ["check(self)", "check_with_peers(self, _)", "check_with_history(self, _)"])
 @pytest.mark.parametrize("problems", [[], ["a key is empty"], [7]])
 def test_an_invariant_fails_if_it_yields_a_problem(method: str, problems: list[object], tmp_path: Path) -> None:
@@ -175,6 +178,7 @@ def test_simulations_that_take_turns_each_have_their_own_state(tmp_path: Path) -
         assert [each.inspect("n1").attributes["ticks"] for each in (one, other)] == [4, 6]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("call", "cause"),
     [
@@ -211,6 +215,7 @@ def test_a_replay_says_what_was_changed(tmp_path: Path) -> None:
     assert why_another_run(header, plan_of(file)) == ("the code that it runs was changed since", False)
 
 
+@pytest.mark.slow
 def test_a_failure_that_needs_an_earlier_run_is_no_finding(tmp_path: Path) -> None:
     file = document(tmp_path, "assert next(IDS) == 0", "IDS = iter(range(100))")
     assert not try_document(file).violated
@@ -218,6 +223,7 @@ def test_a_failure_that_needs_an_earlier_run_is_no_finding(tmp_path: Path) -> No
         confirmed(saved(file, tmp_path / "found.yaml"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("delay", "cause"),
     [("int(''.join(set('1234567')))", "the order of a set"), ("random.randrange(50 * MS)", GLOBAL_RANDOM)],

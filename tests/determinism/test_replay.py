@@ -61,6 +61,7 @@ def test_why_ends_at_an_interrupt_and_not_with_the_run_that_it_met(monkeypatch: 
     assert told == ["with all faults"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("number", [2, 7, 19])
 def test_a_replay_to_the_end_is_the_same_run(number: int) -> None:
     assert replayed(plan_of(number), None).hexdigest() == digest_of(plan_of(number))
@@ -118,6 +119,7 @@ def test_the_command_gives_one_document(tmp_path: Path) -> None:
     assert document["nodes"]["n1"]["up"] is True
 
 
+@pytest.mark.costly
 def test_a_store_that_keeps_things_by_client_and_process_fits_into_a_document(tmp_path: Path) -> None:
     """Whose keys are texts."""
     store = {"name": "t", "cluster": {"nodes": 3}, "system": "dynamo", "workload": "siblings", "duration": "1s"}
@@ -171,6 +173,7 @@ def crash_plan() -> Plan:
     return replace(plan, chaos=steps, expect=("availability >= 99%",), duration_ns=600 * MS)
 
 
+@pytest.mark.costly
 def test_why_tells_the_fault_that_caused_a_failure_from_one_that_did_not() -> None:
     found = why(crash_plan(), lambda _: None)
     assert found.failed == ["availability >= 99%"]
@@ -183,6 +186,7 @@ def test_why_tells_the_fault_that_caused_a_failure_from_one_that_did_not() -> No
     assert harmless.metrics.keys() <= {"latency_p99_ms", "elections"}
 
 
+@pytest.mark.costly
 def test_why_looks_into_blocks_and_tells_the_member_that_did_it() -> None:
     """The harmless one's time is waited when it is left out, so the crash comes when it came."""
     plan = crash_plan()
@@ -216,6 +220,7 @@ def test_a_run_whose_disks_fail_is_replayed_like_any_other() -> None:
     assert any(one.line.what == "fail" for lines in again.reel.last.values() for one in lines)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("more", ["", "warm_up: 500ms", "warm_up: 900ms\nchaos: {stop_when: [commit > 3]}"])
 def test_a_run_with_modelled_cpus_is_replayed_with_its_digest(tmp_path: Path, more: str) -> None:
     text = "name: cpus\ncluster: {nodes: 3, cpu: {message: 1ms}}\nsystem: raft\nworkload: {register: {rate: 50/s}}\n"

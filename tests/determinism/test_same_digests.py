@@ -36,6 +36,7 @@ def run_twice(first: int, count: int) -> tuple[dict[int, str], dict[int, str]]:
     return digests(forward), digests(backward)
 
 
+@pytest.mark.costly
 def test_200_random_experiments_give_the_same_digests_in_two_fresh_processes() -> None:
     """Other PYTHONHASHSEED, reverse order. And the digest tells them apart: no two of them are the same run."""
     forward, backward = run_twice(0, 200)
@@ -43,7 +44,7 @@ def test_200_random_experiments_give_the_same_digests_in_two_fresh_processes() -
     assert len(set(forward.values())) == 200
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(1000, 11_000, 1000))
 def test_10000_random_experiments_give_the_same_digests(first: int) -> None:
     forward, backward = run_twice(first, 1000)

@@ -23,6 +23,8 @@ from splitbrain.experiments.run.runner import run_plan
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
+pytestmark = pytest.mark.costly
+
 CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
 swarm = cache(swarm_of)
 HUNTS = [path for path in CATALOG if path.stem.startswith("hunt-")]
@@ -151,20 +153,20 @@ def hunted_plan(path, number, most_steps):
             return plan
 
 
+@pytest.mark.sampled(every=27)
 @pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
-@pytest.mark.sampled(every=8)
 def test_a_run_of_a_hunt(path):
     assert_alike(hunted_plan(path, 0, 30_000))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(1, 25))
 @pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
 def test_many_runs_of_a_hunt(path, number):
     assert_alike(hunted_plan(path, number, 200_000))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("path", OTHERS, ids=lambda path: path.stem)
 def test_a_run_of_the_catalogue(path):
     plan = unfold(load_spec(path), fabric="sim")[0]
@@ -192,6 +194,7 @@ def test_a_broken_invariant_is_found_at_every_level_and_with_a_trace(tmp_path):
     assert found == {(False, traced.digest)}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("services", "check", "valid"),
     [

@@ -28,11 +28,14 @@ def digest(kind: type[SimLoop], *, cores: int = 1) -> str:
     return simulate(replace(setup, cpus=cpus), Script([*crashes, *starts]), loop_kind=kind, with_digest=True).digest
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("cores", [1, 2])
 def test_all_loops_give_one_digest(cores):
     assert len({digest(kind, cores=cores) for kind in (SimLoop, FastLoop)}) == 1
 
 
+@pytest.mark.costly
 def test_a_digest_does_not_depend_on_what_texts_hash_to():
     here = Path(__file__).parents[1]
     line = "import test_services_alike as t; print(t.digest(t.FastLoop))"

@@ -13,6 +13,8 @@ from splitbrain.cluster.sim.trace import Divergence, first_divergence
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.twice import run_twice
 
+pytestmark = pytest.mark.costly
+
 ROOT = Path(__file__).parents[2]
 WRONG = ROOT / "tests/support/fabrics/wrong_actors.py"
 
@@ -143,6 +145,7 @@ def test_a_fault_that_can_not_be_repeated_is_named_too(tmp_path: Path) -> None:
     assert "cause: by_clock.py:10 reads the wall clock" in twice.words()
 
 
+@pytest.mark.slow
 def test_two_equal_runs_must_also_equal_the_stored_one() -> None:
     twice = run_twice(plan_of(0), "another")
     assert (twice.same, twice.digests[0]) == (False, "another")

@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+import pytest
+
 import splitbrain
 from splitbrain.actors.replicated_types import TYPES
 
@@ -15,6 +17,7 @@ def test_it_names_every_type() -> None:
     assert set(TYPES) <= set(re.findall(r"`([a-z-]+)`", TEXT))
 
 
+@pytest.mark.costly
 def test_a_merge_by_intersection_loses_items_and_restores_none(tmp_path: Path) -> None:
     (tmp_path / "strict_carts.py").write_text(FILES["strict_carts.py"])
     regions = {"us-east-1": 1, "eu-west-1": 1, "ap-southeast-1": 1}

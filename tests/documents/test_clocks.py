@@ -16,6 +16,7 @@ DOCUMENT = Path(__file__).parents[2] / "docs/systems/clocks.md"
 MORNING_NS = 1_700_000_000_000_000_000
 
 
+@pytest.mark.costly
 def test_a_desk_whose_clock_was_ahead_gets_no_note_through(tmp_path):
     for name, code in re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", DOCUMENT.read_text(), flags=re.S):
         (tmp_path / name).write_text(code)

@@ -35,12 +35,14 @@ def folder(tmp_path: Path) -> Path:
     return tmp_path
 
 
+@pytest.mark.costly
 def test_the_ledger_survives_a_crash_and_a_rebuild(tmp_path: Path) -> None:
     run = splitbrain.run(yaml.safe_load(LEDGER), store=tmp_path).runs[0]
     assert {verdict.valid for verdict in run.verdicts.values()} == {True}
     assert run.metrics["rebuild_max_ms"] > 0
 
 
+@pytest.mark.costly
 def test_the_shop_sells_each_piece_once_and_its_read_model_knows(folder: Path) -> None:
     (run,) = splitbrain.run(folder / "shop.yaml", store=folder / "runs").runs
     recording = run.recording()

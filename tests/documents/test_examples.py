@@ -23,6 +23,7 @@ def test_no_example_names_a_file_of_the_checkout():
     assert [call for call in calls if re.search(r"[ \"](experiments|tests|docs)/\S+\.(yaml|py|edn)", call)] == []
 
 
+@pytest.mark.costly
 def test_the_examples_of_the_help_name_built_in_experiments_and_their_keys(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     examples = [found for name in TAKE_A_FILE for found in EXAMPLE.findall(splitbrain(name, "--help").out)]

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 from typing import get_args
 
+import pytest
 from support.command import TWO, splitbrain, write
 
 from splitbrain.experiments.cli import formats_page
@@ -43,6 +44,7 @@ def test_the_kafka_history_passes(tmp_path):
     assert (said.code, said.document["ops"]) == (0, 3)
 
 
+@pytest.mark.costly
 def test_exported_metrics_have_the_listed_labels(tmp_path):
     splitbrain("run", write(tmp_path, TWO), store=tmp_path / "runs")
     splitbrain("prometheus", "@last", "--out", tmp_path / "run.om", store=tmp_path / "runs")

@@ -17,7 +17,7 @@ def test_the_table_has_each_outcome_with_each_of_its_exit_codes():
     assert endings == {("passed", 0), ("undecided", 0), ("undecided", 1), ("failed", 1)}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_each_example_ends_as_stated(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("SPLITBRAIN_STORE", raising=False)

@@ -28,6 +28,7 @@ def test_the_reference_is_as_new_as_the_code(pages):
     assert [name for name, text in pages.items() if (DOCS / name).read_text() != text] == [], "run `make docs`"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("page", "names"), [("commands", COMMANDS), ("checkers", CHECKERS), ("faults", FAULTS)])
 def test_every_name_has_a_section(page, names, pages):
     assert set(names) <= set(re.findall(r"^## (.*)", pages[f"reference/{page}.md"], re.M))
@@ -67,6 +68,7 @@ def test_a_section_and_the_settings_that_it_links_to_have_exactly_the_rows_of_it
             assert shown == whole, term.name
 
 
+@pytest.mark.costly
 def test_a_fault_and_the_shared_keys_that_it_names_have_exactly_the_rows_of_its_class(pages):
     sections = dict(section.split("\n", 1) for section in re.split(r"\n##+ ", pages["reference/faults.md"]))
     shared = rows_by_key(sections["Shared keys"])

@@ -25,6 +25,7 @@ def anchors(page):
     return {re.sub(r"[^\w -]", "", title).lower().replace(" ", "-") for title in re.findall(r"^#+ (.*)", prose, re.M)}
 
 
+@pytest.mark.sampled(every=9)
 @pytest.mark.parametrize("page", [*sorted(ROOT.glob("*.md")), *PAGES], ids=lambda page: str(page.relative_to(ROOT)))
 def test_links_resolve_as_plain_markdown(page):
     tokens = [child for token in MarkdownIt().parse(page.read_text()) for child in token.children or ()]
@@ -38,6 +39,7 @@ def test_links_resolve_as_plain_markdown(page):
     assert broken == []
 
 
+@pytest.mark.costly
 def test_pages_that_the_source_names_exist():
     files = [
         file for folder in SOURCES for kind in ("py", "pyx", "yaml") for file in (ROOT / folder).rglob(f"*.{kind}")

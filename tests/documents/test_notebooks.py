@@ -37,6 +37,7 @@ def run_cell(source: str, names: dict[str, Any]) -> Any:
     return None
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.name)
 def test_a_notebook_runs_from_top_to_bottom(path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)

@@ -12,6 +12,8 @@ from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
+pytestmark = pytest.mark.costly
+
 ROOT = Path(__file__).parents[2]
 
 
@@ -53,6 +55,7 @@ def test_its_store_is_broken_by_the_class_that_the_page_for_teachers_has(folder:
     assert run.verdicts["linearizable"].valid is False
 
 
+@pytest.mark.slow
 @pytest.mark.ray
 def test_its_system_runs_and_its_fault_bites_on_ray(ray_session: None, folder: Path) -> None:
     """The hosts' processes and the coordinator's are sent the user's files."""

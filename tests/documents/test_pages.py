@@ -5,7 +5,7 @@ python   runs, in one namespace for the page. With `# NAME.py` as its first line
 sh       runs its lines that begin with one of PROGRAMS. Each exits with 0, or with N if it ends in `# exits N`.
 console  is compared with today's output by test_samples.py.
 
-A block after `<!-- test: skip REASON -->` is only parsed. One after `<!-- test: long -->` runs only in the long tests,
+A block after `<!-- test: skip REASON -->` is only parsed. One after `<!-- test: long -->` runs only in the slow tests,
 so a block that needs its results is marked too.
 """
 
@@ -27,6 +27,8 @@ from support.requirements import require
 
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.views.reference.samples import blocks_of
+
+pytestmark = pytest.mark.costly
 
 REFERENCE = ROOT / "docs/reference"
 PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if REFERENCE not in page.parents)]
@@ -57,7 +59,7 @@ def cases():
         if "" in marks:
             yield pytest.param(page, {""}, id=name_of(page))
         if "long" in marks and page not in (NATS_TUTORIAL, APPLICATION_TUTORIAL):
-            tiers = [pytest.mark.long, pytest.mark.ray] if name_of(page) in ON_RAY else [pytest.mark.long]
+            tiers = [pytest.mark.slow, pytest.mark.ray] if name_of(page) in ON_RAY else [pytest.mark.slow]
             yield pytest.param(page, {"", "long"}, id=f"{name_of(page)}-long", marks=tiers)
 
 
@@ -106,20 +108,22 @@ def namespace(tmp_path, monkeypatch):
             del sys.modules[file.stem]
 
 
+@pytest.mark.sampled(every=33)
 @pytest.mark.parametrize(("page", "marks"), list(cases()))
 def test_the_examples_run(page, marks, namespace):
     run_examples(page.read_text(), marks, namespace)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_nats_tutorial_runs(namespace):
     """In virtual time: in real time, NATS now and then fails to form a cluster, as the page says."""
     before, after = NATS_TUTORIAL.read_text().split("\n  server:\n")
     run_examples(f"{before}\n  server:\n    clock: virtual\n{after}", {"", "long"}, namespace)
 
 
+@pytest.mark.slow
 def test_the_application_tutorial_runs(namespace):
-    """It is not marked `long`, so that CI runs one application with its database whenever the manual changes."""
+    """It is not marked `slow`, so that CI runs one application with its database whenever the manual changes."""
     require("virtual-servers", "postgres")
     run_examples(APPLICATION_TUTORIAL.read_text(), {"", "long"}, namespace)
 

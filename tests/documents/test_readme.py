@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 import yaml
 from support.command import ROOT, splitbrain
 
@@ -23,6 +24,7 @@ def test_the_demo_decides_on_its_objective():
     assert f"splitbrain run raft-vs-dynamo --set '{objective}'" in README
 
 
+@pytest.mark.costly
 def test_while_europe_is_cut_off_raft_fails_its_requests_and_dynamo_returns_stale_reads(tmp_path):
     claims = [
         "raft.availability[region=eu-west-1,during=partition] < 10%",

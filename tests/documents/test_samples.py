@@ -6,7 +6,10 @@ from splitbrain.experiments.views.reference import samples
 from splitbrain.experiments.views.reference.documents import SAMPLED
 from splitbrain.experiments.views.reference.samples import with_current_output
 
+pytestmark = pytest.mark.costly
 
+
+@pytest.mark.sampled(every=9)
 @pytest.mark.parametrize("page", SAMPLED, ids=lambda path: path.name)
 def test_a_page_shows_what_its_commands_print(page):
     assert with_current_output(page.read_text()) == page.read_text(), "run `make docs`"

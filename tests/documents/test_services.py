@@ -9,6 +9,8 @@ from support.command import splitbrain as called
 import splitbrain
 from splitbrain.experiments.measure.recording.services import calls
 
+pytestmark = pytest.mark.costly
+
 ROOT = Path(__file__).parents[2]
 FILES = ["shop.py", "shop.yaml", "locks.py", "locks.yaml", "priced.py"]
 
@@ -33,6 +35,7 @@ def folder(tmp_path):
     return tmp_path
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("seed", range(20))
 def test_the_database_is_not_to_blame_for_what_web_servers_remember(folder, seed):
     runs = splitbrain.run(folder / "shop.yaml", seed=seed, store=folder / "runs")
@@ -65,7 +68,7 @@ def test_the_saga_books_both_or_neither(folder, seed):
     assert 50 < len(booked) <= len(held["hotel"]) <= 100
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_lock_is_held_by_one_unless_a_crash_makes_the_server_forget(folder):
     (folder / "wrong.py").write_text(FORGETFUL)
     wrong = {"services.locks.mutant": f"{folder}/wrong.py:Forgetful"}

@@ -24,6 +24,7 @@ def site(tmp_path_factory):
     return folder
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("target", ["missing.md", "index.md#missing"])
 @pytest.mark.sampled(every=2)
 def test_a_broken_link_fails_the_build(target, tmp_path):
@@ -37,6 +38,7 @@ def test_a_broken_link_fails_the_build(target, tmp_path):
     assert f"link '{target}'" in built.stderr
 
 
+@pytest.mark.slow
 def test_search_leads_to_a_page_without_any_request_to_a_host(site, chromium):
     with chromium.new_context(viewport={"width": 1280, "height": 900}, offline=True) as context:
         context.set_default_timeout(PATIENCE_S * 1000)
@@ -53,7 +55,7 @@ def test_search_leads_to_a_page_without_any_request_to_a_host(site, chromium):
     assert [url for url in requests if not url.startswith((site.as_uri(), "data:"))] == []
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_no_page_is_wider_than_a_phone(site, chromium):
     with chromium.new_context(
         viewport={"width": 390, "height": 800}, offline=True, java_script_enabled=False

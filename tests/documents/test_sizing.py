@@ -3,11 +3,13 @@
 import re
 from pathlib import Path
 
+import pytest
 from support.command import splitbrain
 
 PAGE = Path(__file__).parents[2] / "docs/guides/planning.md"
 
 
+@pytest.mark.costly
 def test_its_run_confirms_its_sum(tmp_path):
     (name, text) = re.search(r"```yaml\n# (\S+)\n(.*?)```", PAGE.read_text(), flags=re.S).groups()
     file = tmp_path / name

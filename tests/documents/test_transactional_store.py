@@ -20,7 +20,7 @@ def test_it_names_what_there_is() -> None:
     assert {*LEVELS, *STEPS, *Transactions.functions} <= named
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_what_it_shows_is_valid_and_invalid_at_a_weaker_level(tmp_path: Path) -> None:
     (tmp_path / "levels.yaml").write_text(FILES["levels.yaml"])
     for level, valid in (("serializable", True), ("read-committed", False)):
@@ -29,6 +29,7 @@ def test_what_it_shows_is_valid_and_invalid_at_a_weaker_level(tmp_path: Path) ->
         assert run.verdicts["list-append"].valid is valid
 
 
+@pytest.mark.costly
 def test_transfers_of_ones_own_read_before_they_write(tmp_path: Path) -> None:
     (tmp_path / "transfers.py").write_text(FILES["transfers.py"])
     workload = {"use": f"{tmp_path / 'transfers.py'}:Transfers", "clients": 5}

@@ -17,6 +17,7 @@ from splitbrain.experiments.text.amounts import (
 DIGITS = st.sampled_from([SHORT, 3, PRECISE])
 
 
+@pytest.mark.costly
 @given(st.floats(1e-6, 1e9), DIGITS)
 def test_a_duration_is_off_by_at_most_half_of_its_last_digit(time_ms, digits):
     number, unit = time_text(time_ms, digits).split()

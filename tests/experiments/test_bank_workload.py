@@ -7,6 +7,7 @@ import splitbrain
 from splitbrain.experiments.measure.checkers.history.bank import BANK, bank
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("level", "is_valid"), [("read-committed", False), ("snapshot", True)])
 def test_the_total_needs_snapshot_isolation(tmp_path, level, is_valid):
     workload = {"bank": {"clients": 4, "level": level, "accounts": 3, "balance": 10}}

@@ -50,6 +50,7 @@ def test_a_get_of_dynamo_is_resent():
     assert reset_functions({"siblings": {"clients": 40, "keys": 500}}) == {"put"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("reads", [(), ("read",), ("get",), ("read", "get")])
 def test_a_reset_ends_just_the_functions_that_a_file_does_not_declare(reads):
     assert reset_functions(calls(*reads)) == {"read", "get", "write"} - {*reads}
@@ -60,6 +61,7 @@ def test_a_class_declares_its_reads(base, tmp_path):
     assert reset_functions(own(tmp_path, 'read_only_functions = ("get",)', base)) == {"write"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("base", ["Workload", "Calls"])
 @pytest.mark.parametrize(
     "line", ["read_only_functions = 3", "read_only_functions: bool = True", "def read_only_functions(self): ..."]

@@ -164,6 +164,7 @@ WORK: dict[str, Callable[[Recording], object]] = {
 }
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("name", WORK)
 def test_no_function_works_eight_times_as_much_for_four_times_the_run(name):
     """Sorting makes that five to six times; a scan for each item sixteen."""

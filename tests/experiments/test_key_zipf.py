@@ -21,6 +21,7 @@ def assert_share(hits, draws, share):
     assert abs(hits - draws * share) <= 5 * math.sqrt(draws * share * max(0, 1 - share)) + 1
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("count", "exponent"), [(1, 1), (2, 5), (7, 0), (8, 1), (11, 2), (1000, 0.5), (1000, 0.99), (10**6, 0.99)]
 )
@@ -50,6 +51,7 @@ def drawn_keys(name, workload, rng):
     return [step[1] for step in call.value if step[0] == "send"] if name == "kafka" else [call.key]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [name for name in KEYED if name != "bank"])
 def test_three_keys_of_any_workload_are_drawn_as_6_to_3_to_2(name):
     kind, rng = WORKLOADS[name], Random(1)

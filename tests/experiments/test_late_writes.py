@@ -16,6 +16,8 @@ from splitbrain.experiments.tools.search.hunt.hunting import hunt
 from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
 from splitbrain.experiments.tools.search.hunt.target import HuntTarget
 
+pytestmark = pytest.mark.costly
+
 CRASH = "chaos: [{at: 500ms, crash: {nodes: n1}, for: 50ms}]\n"
 WORKLOAD = "{register: {rate: 20/s, keys: 1, mix: {read: 50%, write: 50%}}}"
 
@@ -41,6 +43,7 @@ def test_a_start_that_sends_first_gets_no_proof_against_crashes(tmp_path):
     assert explored(path, requests=0, crashes=1).holds is None
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("kind", "early_sends", "is_ok"),
     [
@@ -55,6 +58,7 @@ def test_a_crash_point_falls_between_the_answer_and_the_write(tmp_path, kind, ea
     assert splitbrain.run(path, store=tmp_path, sets={"cluster.early_sends": early_sends}).ok == is_ok
 
 
+@pytest.mark.slow
 def test_the_orders_of_a_hunt_stall_the_disk(tmp_path):
     document = yaml.safe_load(store(tmp_path, late_writes.AnswersFirst, CRASH).read_text())
     document["cluster"]["fsync"] = "0s"  # so that no timed run finds it
@@ -63,6 +67,7 @@ def test_the_orders_of_a_hunt_stall_the_disk(tmp_path):
     assert {"stall": "n1"} in yaml.safe_load(Path(found.file).read_text())["order"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "findings"), [("AnswersFirst", 1), ("WritesFirst", 0)])
 def test_a_hunt_without_orders_crashes_at_an_early_send(tmp_path, kind, findings):
     document = yaml.safe_load(store(tmp_path, getattr(late_writes, kind), CRASH).read_text())

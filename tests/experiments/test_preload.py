@@ -114,6 +114,7 @@ def test_a_users_field_of_the_same_name_keeps_its_meaning():
     assert (preload_of(Cached()), Cached().problems()) == (0, [])
 
 
+@pytest.mark.costly
 def test_too_short_a_warm_up_is_reported_with_one_that_suffices(tmp_path):
     workload = {"register": {"preload": 40, "clients": 2, "timeout": "1s"}}
     file = document(workload, cluster=TWO_REGIONS, system="dynamo", final={"wait": "1s"})
@@ -204,6 +205,7 @@ def test_a_change_of_load_after_the_warm_up_keeps_its_row(tmp_path):
     assert "\n2-3 s: load 30/s" in run(tmp_path, file).out
 
 
+@pytest.mark.costly
 def test_the_final_reads_of_many_keys_get_more_time(tmp_path):
     workload = {"register": {"keys": 1, "preload": 300, "clients": 1, "rate": "1/s"}}
     run(tmp_path, document(workload, final={"wait": "1s", "timeout": "200ms"}))

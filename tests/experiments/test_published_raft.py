@@ -7,6 +7,8 @@ from support.raft.election_model import UNEQUAL_LOGS, median_downtime_ms
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 FIGURE_16_MS = {  # election time-out -> the median of Ongaro's 1,000 trials
     (150, 155): 287,
     (150, 175): 141,
@@ -46,7 +48,7 @@ def test_faster_syncs_and_unequal_logs_close_the_gap_to_figure_16_in_the_model(t
     assert median_downtime_ms(timeout_ms, 3, UNEQUAL_LOGS) == pytest.approx(published_ms, rel=0.2)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("variant", "published_ms", "interval_ms"), [("quorum-loss", 1824, 492), ("quorum-loss-guarded", 1548, 190)]
 )

@@ -164,8 +164,9 @@ def run_of(name: str, store: Path, sets: dict[str, str]) -> Run:
     return splitbrain.run(file, sets=sets, store=store).runs[0]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=9)
 @pytest.mark.parametrize(("name", "path", "low", "high", "figure"), RAISES, ids=[row[1] for row in RAISES])
-@pytest.mark.sampled(every=4)
 def test_a_key_moves_its_figure(name, path, low, high, figure, tmp_path):
     less, more = (figure(run_of(name, tmp_path, {path: str(value).lower()})) for value in (low, high))
     assert less < more

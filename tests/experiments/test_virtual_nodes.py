@@ -13,7 +13,7 @@ from splitbrain.actors.protocols.dynamo.ring import members_of
 from splitbrain.actors.state.ring import Layout, Ring
 from splitbrain.experiments.results.store import load_recording
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]
 
 TOKENS = {"few": 4, "many": 256}
 PAIRS = 3 * 100 * 100  # of servers in different racks

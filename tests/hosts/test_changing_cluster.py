@@ -15,7 +15,7 @@ from support.waiting import PATIENCE_S, until
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import HostClock
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900)]
 
 FILE = """
 name: changing

@@ -9,7 +9,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import Entry, FaultInjected, HostClock
 from splitbrain.cluster.ray_fabric.coordination.losses import AWAY_AFTER_NS, FIRST_NUMBER, OUTAGE
 
-pytestmark = pytest.mark.ray
+pytestmark = [pytest.mark.slow, pytest.mark.ray]
 
 LONGEST_S = 600  # more than any run here takes, and less than the clocks are apart
 LATE_NS = 10 * SECOND  # a busy machine is late too, but not so late

@@ -7,7 +7,7 @@ from splitbrain.cluster.journal import HostClock, NodeStarted
 from splitbrain.cluster.ray_fabric.coordination.losses import FIRST_NUMBER
 from splitbrain.experiments.measure.recording.recording import of_kinds
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900)]
 
 STORE = '''
 from splitbrain.actors.client import Reply, Request

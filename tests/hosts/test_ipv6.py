@@ -10,7 +10,7 @@ from support.requirements import require
 from splitbrain.cluster.journal import FaultInjected
 from splitbrain.cluster.ray_fabric.coordination.losses import FIRST_NUMBER, OUTAGE
 
-pytestmark = [pytest.mark.ray, pytest.mark.long]
+pytestmark = [pytest.mark.ray, pytest.mark.slow]
 
 
 @pytest.fixture(scope="module")

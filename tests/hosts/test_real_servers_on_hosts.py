@@ -11,7 +11,7 @@ from splitbrain import load_run
 from splitbrain.cluster.journal import FaultInjected, NodeStarted
 from splitbrain.experiments.measure.recording import of_kinds
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900), needs()]
 
 ETCD = """
 name: etcd

@@ -10,7 +10,7 @@ from support.fabrics.network import CHECKOUT, Host, Network
 from support.fabrics.shop_project import write_files
 from support.requirements import require
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(600)]
 
 PROJECT = "/home/project"
 NEW = "splitbrain new mine"

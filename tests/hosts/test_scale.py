@@ -13,7 +13,7 @@ from support.waiting import PATIENCE_S
 
 from splitbrain.cluster.journal import HostClock
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900)]
 
 SERVERS, MACHINES, DURATION_S = 1000, 4, 10
 TICKER = '''

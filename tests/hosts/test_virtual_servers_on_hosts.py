@@ -6,7 +6,7 @@ import pytest
 from support.fabrics.machines import Machines
 from support.real_servers import needs
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs("virtual-servers")]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900), needs("virtual-servers")]
 
 PROJECT = """
 splitbrain new mine --server && mkdir bin && cp /usr/bin/env bin/start && mv mine_server.py bin &&

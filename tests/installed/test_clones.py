@@ -39,6 +39,7 @@ def test_files_keep_their_bytes(clone):
         assert (clone / name).read_bytes() == (clone.with_name("origin") / name).read_bytes()
 
 
+@pytest.mark.costly
 def test_the_build_refuses_it_with_a_remedy_that_restores_the_links(clone):
     ended = subprocess.run([sys.executable, "setup.py", "--version"], cwd=clone, capture_output=True, text=True)
     assert ended.returncode == 1

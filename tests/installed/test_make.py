@@ -9,6 +9,8 @@ import pytest
 from support.installations import ROOT
 from support.requirements import require
 
+pytestmark = pytest.mark.costly
+
 MOCK = f"""#!/bin/sh
 [ "$1" != -c ] || exec "{sys.executable}" "$@"
 echo "${{0##*/}} $*" >> calls
@@ -79,19 +81,18 @@ def test_the_last_line_says_what_passed_or_failed(make, failing, parts):
     assert f"FAILED: {parts};" in last_line
 
 
-@pytest.mark.parametrize("target", ["test-ci", "test-all"])
-def test_one_pass_runs_the_tests_and_fails_with_any_part(make, target):
-    code, _, calls = make(target)
-    assert (code, calls.count("pytest -n"), calls.count("--rotation")) == (0, 2, 2 * (target == "test-ci"))
-    assert all(make(target, failing)[0] for failing in ("--tidy", "-m ray", "-m not ray"))
+def test_ci_runs_all_that_is_not_slow_and_fails_with_any_part(make):
+    code, _, calls = make("test-ci")
+    assert (code, calls.count("pytest -n"), calls.count("ray and not slow\n")) == (0, 2, 2)
+    assert all(make("test-ci", failing)[0] for failing in ("mypy", "--tidy", "-m ray", "-m not ray"))
 
 
-def test_the_costly_tests_of_a_folder_run_on_both_fabrics(make, tmp_path):
+def test_the_slow_tests_of_a_folder_run_on_both_fabrics(make, tmp_path):
     (tmp_path / "tests/cli").mkdir(parents=True)
-    code, _, calls = make("test-rest FOLDERS=tests/cli")
-    assert (code, calls.count("costly and not long tests/cli")) == (0, 2)
-    assert all(make("test-rest FOLDERS=tests/cli", failing)[0] for failing in ("-m ray", "-m not ray"))
-    assert "no such folder of tests: actors" in make("test-rest FOLDERS=actors")[1]
+    code, _, calls = make("test-slow FOLDERS=tests/cli")
+    assert (code, calls.count("ray and slow tests/cli")) == (0, 2)
+    assert all(make("test-slow FOLDERS=tests/cli", failing)[0] for failing in ("-m ray", "-m not ray"))
+    assert "no such folder of tests: actors" in make("test-slow FOLDERS=actors")[1]
 
 
 def test_the_first_packages_are_enough_for_the_first_answer(tmp_path):

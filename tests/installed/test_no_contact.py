@@ -14,7 +14,7 @@ from support.requirements import require
 pytestmark = pytest.mark.ray
 
 PROGRAMS = Path(sys.executable).parent
-NEWEST = pytest.param("newest", marks=pytest.mark.long)
+NEWEST = pytest.param("newest", marks=pytest.mark.slow)
 TINY = """
 name: tiny
 cluster: {nodes: 1}
@@ -76,7 +76,7 @@ def test_a_private_ray_sends_nothing(machine, ray_path):
     assert not has_sent(machine)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_raylets_of_the_tests_send_nothing(machine):
     driver = ROOT / "tests/support/fabrics/raylets_driver.py"
     process = machine.start(

@@ -15,6 +15,8 @@ from support.requirements import require
 
 from splitbrain.experiments.cli.new_tests import WORKFLOW
 
+pytestmark = pytest.mark.costly
+
 REASON = f"needs Python {PYTHON}, the latest for which Ray has a build"
 REMEDY = f"uv python install {PYTHON}"
 TOO_OLD, TOO_NEW = f"3.{int(PYTHON[2:]) - 1}", f"3.{int(PYTHON[2:]) + 1}"
@@ -88,7 +90,7 @@ def test_the_venv_is_made_again_only_for_another_python(make, tmp_path):
     assert re.search("venv --clear.*--editable.*--requirement", make("--dry-run", "setup", f"PYTHON={other}"), re.S)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
 def test_pip_and_uv_name_the_supported_versions(version, python_for, uv, tmp_path):
     python, source = venv(python_for(version), tmp_path / "venv", "pip") / "python", copy_of_checkout(tmp_path)
@@ -98,7 +100,7 @@ def test_pip_and_uv_name_the_supported_versions(version, python_for, uv, tmp_pat
         assert REMEDY in said
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_only_real_servers_use_what_macos_lacks(tmp_path):
     said = output(sys.executable, "-m", "mypy", "--platform", "darwin", "--cache-dir", tmp_path, cwd=ROOT)
     assert set(re.findall(r"^(?:splitbrain/)?(\S+):\d+: error", said, re.M)) == ONLY_FOR_REAL_SERVERS, said

@@ -13,7 +13,7 @@ from support.requirements import require
 
 from splitbrain.experiments.measure.recording.long_history import HELD
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
 
 CRASH = """
 name: crash

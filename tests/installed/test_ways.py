@@ -14,7 +14,7 @@ from support.requirements import skip_without
 from support.seccomp import refusing
 
 pytestmark = [
-    pytest.mark.long,
+    pytest.mark.slow,
     pytest.mark.timeout(3600),
     skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
 ]

@@ -17,7 +17,7 @@ from support.waiting import PATIENCE_S, until
 from splitbrain import load_run
 from splitbrain.cluster.ray_fabric.connection import LOST
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1800), skip_without("hosts", "real-servers")]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(1800), skip_without("hosts", "real-servers")]
 
 HEAD = "10.77.0.1"
 CLIENT = f"--address ray://{HEAD}:10001"

@@ -12,6 +12,8 @@ import pytest
 from support import moody
 from support.toolchains import needs_stepper
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 PROJECT = {
     "actors/__init__.py": "",
@@ -112,7 +114,7 @@ def test_it_runs_from_anywhere(installed, tmp_path):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_source_distribution_builds_a_stepper_that_gives_the_same_run(tmp_path):
     build = "import sys, setuptools.build_meta as backend; backend.build_sdist(sys.argv[1])"
     build_in_checkout([sys.executable, "-c", build, tmp_path])

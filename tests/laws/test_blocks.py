@@ -19,7 +19,7 @@ from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.designs.blocks import shown_blocks
 
 DRAWS = (draw_faulty_file, draw_incident_file, draw_further_file)
-FILES = [*range(6), *(pytest.param(number, marks=pytest.mark.long) for number in range(6, 90))]
+FILES = [*range(6), *(pytest.param(number, marks=pytest.mark.slow) for number in range(6, 90))]
 WIDTHS = (50, 80, None)
 NUMBER = re.compile(r"(?<![\w.-])\d[\d,]*(?:\.\d+)?(?:%|/s| m?s\b)?")
 
@@ -37,6 +37,7 @@ def drawn_table(number, folder):
     return design_table(compare_designs(find_runs(folder / "runs", "@last-group")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", FILES)
 def test_a_block_and_its_cells_have_the_same_facts(number, tmp_path):
     table = drawn_table(number, tmp_path)

@@ -51,7 +51,8 @@ def unmet_in(document):
     return checks | {line["text"] for line in lines if line["holds"] is not True}
 
 
-@pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.long) for number in range(1, 12))])
+@pytest.mark.slow
+@pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.slow) for number in range(1, 12))])
 def test_a_design_passes_where_it_holds_and_fails_where_it_fails(tmp_path, number):
     file, trigger = generated(number)
     path, store = write(tmp_path, json.dumps(file)), tmp_path / "runs"

@@ -19,6 +19,8 @@ from splitbrain.experiments.results.store import cache_files, derived
 from splitbrain.experiments.results.store.cache_files import CACHE
 from splitbrain.experiments.results.store.index import entries
 
+pytestmark = pytest.mark.slow
+
 DESIGNS = {
     "raft": {"system": "raft"},
     "slow": {"system": "raft", "cluster.fsync": "30ms"},
@@ -165,7 +167,7 @@ def without_cache():
     return patch.object(derived, "key_of", return_value=None)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @settings(max_examples=max(3, settings().max_examples // 10), deadline=None)
 @given(
     st.lists(st.sampled_from(list(DESIGNS)), max_size=3, unique=True),

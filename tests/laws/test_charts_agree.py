@@ -83,6 +83,7 @@ def assert_curve(curve, waits_ms):
     assert_drawn([slowest_drawn], [max(filter(isfinite, waits_ms), default=None)])
 
 
+@pytest.mark.costly
 @settings(max_examples=max(2, settings().max_examples // 20))  # each one runs an experiment
 @given(st.sampled_from(["raft", "dynamo"]), st.sampled_from(LOOPS), st.sampled_from(FAULTS), st.integers(1, 1000))
 @example("dynamo", LOOPS[1], FAULTS[0], 1)
@@ -104,6 +105,7 @@ def test_the_charts_of_a_group_and_of_its_runs_agree_with_sql(tmp_path_factory, 
     assert_curve(curve, sorted(wait_ms for waits_ms in measured for wait_ms in waits_ms))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("repeat", [1, 2])
 def test_the_page_says_whose_reads_were_stale_as_the_terminal_does(tmp_path, repeat):
     chaos = [{"at": "3s", "partition": {"isolate": "n3"}}]

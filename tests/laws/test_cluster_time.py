@@ -63,6 +63,8 @@ def cluster_ms(run):
     return max((outage.length_ms for outage in outages_of(run.stored.plan, run.recording())), default=0)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("seed", range(27))
 def test_the_clusters_time_is_what_eager_clients_measure(seed, tmp_path):
     link_fault = SILENCING[seed % len(SILENCING)] if seed >= 12 else None
@@ -72,6 +74,8 @@ def test_the_clusters_time_is_what_eager_clients_measure(seed, tmp_path):
     assert cluster_ms(run) == pytest.approx(eager_ms, abs=NOISE_MS)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(6))
 def test_the_clients_timeout_does_not_change_the_clusters_time(seed, tmp_path):
     short, long = (run_with(drawn_file(seed), tmp_path, rate="20/s", timeout=timeout) for timeout in ("300ms", "5s"))

@@ -113,6 +113,8 @@ def assert_bar_ends_with_command(summary, step, row):
     assert any(abs(min(end_ns, timeline.end_ns) - drawn_ns) <= 1.5 * step_ns for end_ns in ends_ns)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(24))
 def test_each_stated_outcome_and_time_is_in_the_events(seed, tmp_path):
     runs = [
@@ -144,6 +146,8 @@ ALONE = {"system": {"dynamo": {"spares": 3, "n": 1, "r": 1, "w": 1}}}
 DESIGNS = {"alone": ALONE, "ring": {"system": "dynamo"}, "calm": {"system": "multi-raft", "chaos": []}}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("may_fail", [False, True])
 @pytest.mark.parametrize(
     "keys",

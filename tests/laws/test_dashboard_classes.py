@@ -80,7 +80,8 @@ def assert_panels_show(counts, view, run, start_s):
         assert drawn == pytest.approx(expected), title
 
 
-@pytest.mark.sampled(every=13)
+@pytest.mark.costly
+@pytest.mark.sampled(every=44)
 @pytest.mark.parametrize(("draw", "seed"), CASES)
 def test_the_dashboard_has_the_classes_of_sql_and_of_the_strips(tmp_path, server, draw, seed):
     run = ran(draw(seed), tmp_path)
@@ -104,7 +105,8 @@ def test_the_dashboard_has_the_classes_of_sql_and_of_the_strips(tmp_path, server
     assert_panels_show(counts, View(dashboard, server, matrix=["$__all"]), run, sent["start_ns"] / 1e9)
 
 
-@pytest.mark.sampled(every=13)
+@pytest.mark.costly
+@pytest.mark.sampled(every=31)
 @pytest.mark.parametrize(("draw", "seed"), CASES)
 def test_the_live_counters_end_with_the_classes_of_sql(tmp_path, draw, seed):
     run, ended = ran(draw(seed), tmp_path), Counter()

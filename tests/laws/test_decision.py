@@ -12,6 +12,8 @@ from support.stores.listing import runs
 
 from splitbrain.experiments.results.harms.runs import Run
 
+pytestmark = pytest.mark.slow
+
 PERCENTILES = {"latency_p50_ms": 0.5, "latency_p95_ms": 0.05, "latency_p99_ms": 0.01, "latency_max_ms": 0}
 NO_LIMIT = "answered=|op=.*service="  # a file can't name these, or only the functions of its workloads
 SMALL_DESIGNS = [
@@ -82,7 +84,7 @@ def test_the_decision_is_that_of_each_design_run_alone(tmp_path):
     assert seen.keys() >= {"accepted", "rejected"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(3, 63, 20))
 def test_the_decision_is_that_of_each_design_run_alone_on_more_files(first, tmp_path):
     seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(first, first + 20)), Counter())
@@ -170,7 +172,7 @@ def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql(tmp_path):
     assert seen.keys() >= {"requests", "bad by sql"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(2, 3 * len(DESIGNS), len(DESIGNS)))
 def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql_on_more_files(first, tmp_path):
     seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(first, first + len(DESIGNS))), Counter())

@@ -8,6 +8,8 @@ from statistics import median
 import pytest
 from support.command import splitbrain, write
 
+pytestmark = pytest.mark.costly
+
 FSYNCS, TIMEOUTS, NODES = ("500us", "2ms", "10ms"), ("90ms..180ms", "400ms..800ms", "1s..2s"), (1, 3)
 PATHS = ("cluster.nodes", "cluster.fsync", "system.raft.election_timeout")
 
@@ -62,7 +64,8 @@ def design_of(row, made):
     return int(known[PATHS[0]]), known[PATHS[1]], known[PATHS[2]]
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 20))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 20))])
 def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(seed, tmp_path, command):
     made = a_week(seed, tmp_path, command)
     document = command("compare", "--since", "1d", "--json").document
@@ -97,6 +100,7 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     assert not re.search(r"[(*]", screen.partition("whole runs")[2]), screen
 
 
+@pytest.mark.slow
 def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_the_cells(tmp_path, command):
     file = write(tmp_path, experiment(matrix={PATHS[2]: list(reversed(TIMEOUTS))}, repeat=2))
     screens = [command(*args).out for args in (("run", file, "--jobs", 1), ("compare",), ("sweep", file, "--jobs", 1))]
@@ -145,6 +149,7 @@ def runs_of(row, document):
     return list(filter(has_settings, document["runs"]))
 
 
+@pytest.mark.slow
 def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_path, command):
     matrix = {
         "system.dynamo.w": [1, 2, 3],
@@ -188,6 +193,7 @@ def test_a_side_wins_nothing_by_a_failure_that_it_was_not_run_under(tmp_path, co
     assert "fsync=500us: not run under long" in table["notes"]
 
 
+@pytest.mark.slow
 def test_an_expectation_that_fails_under_a_further_scenario_says_so_and_the_gate_has_its_reason(tmp_path, command):
     file = experiment(
         nodes=1,
@@ -251,6 +257,7 @@ def test_in_a_closed_loop_the_side_with_fewer_clients_can_have_the_best_latency(
     assert "latency_p50_ms" in fastest["best"]
 
 
+@pytest.mark.slow
 def test_the_sum_of_the_servers_of_services_is_no_setting(tmp_path, command):
     services = {"db": {"nodes": 1, "raft": {}}}
     file = write(tmp_path, json.dumps({"name": "x", "services": services, "workload": "register", "duration": "1s"}))
@@ -307,6 +314,7 @@ def test_a_filter_that_drops_seeds_of_a_design_says_so(tmp_path, command):
     assert "left out" not in command("compare", "--where", "cluster.fsync<5ms").out
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("repeats", "shares_seeds"), [((1, 1, 1), False), ((3, 2, 1), True)])
 def test_outcomes_rest_on_shared_seeds_only_if_there_are_some(repeats, shares_seeds, tmp_path, command):
     for seed, (fsync, repeat) in enumerate(zip(FSYNCS, repeats, strict=False), start=1):
@@ -324,6 +332,7 @@ def test_a_short_side_hides_no_fault_of_the_others(tmp_path, command):
     assert {row["title"]: row["outcome"] for row in rows}["duration=5s election_timeout=1s..2s"] == "worse"
 
 
+@pytest.mark.slow
 def test_in_a_closed_loop_less_downtime_is_no_gain_for_the_side_whose_throughput_fell(tmp_path, command):
     patient, quick = {}, {"system.raft.election_timeout": "150ms..300ms", "system.raft.heartbeat": "40ms"}
     for variants, found, not_found in (

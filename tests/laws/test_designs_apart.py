@@ -62,6 +62,7 @@ def numbers_of(comparison):
     return [*numbers, *design_frame(table)[P50], *exported.values]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("seed", range(60))
 def test_each_number_is_the_median_of_one_design(seed):
     sides, designs = drawn_sides(seed)

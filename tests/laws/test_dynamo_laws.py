@@ -46,7 +46,7 @@ def test_restarts_reuse_no_dot_and_lose_only_unsynced_writes():
     assert any(lost)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("law", [under_faults, without_faults, with_restarts])
 @pytest.mark.parametrize("first", range(20, 400, 20))
 def test_more_experiments(law, first):
@@ -54,7 +54,7 @@ def test_more_experiments(law, first):
         law(seed)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("law", [under_faults, without_faults])
 @pytest.mark.parametrize("first", range(0, 40, 5))
 def test_clusters_that_have_seeds(law, first):
@@ -62,7 +62,7 @@ def test_clusters_that_have_seeds(law, first):
         law(seed, sizes=LARGE)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_laws_find_a_store_that_waits_for_a_silent_replica():
     with pytest.raises(AssertionError, match="has a quorum, but"):
         list(map(partial(under_faults, avoid_silent=False), range(200)))

@@ -7,6 +7,8 @@ from itertools import pairwise
 import pytest
 from support.command import splitbrain, write
 
+pytestmark = pytest.mark.costly
+
 SIBLINGS = """
 name: behind
 cluster: {nodes: 3}

@@ -22,6 +22,7 @@ def drawn(luck, share):
     return luck.sample(REQUESTS, round(share * len(REQUESTS)))
 
 
+@pytest.mark.costly
 @settings(max_examples=8)
 @given(st.integers(), st.floats(0, 0.3), st.floats(0.03, 0.2), st.integers(16, 900), st.sampled_from([1, 3, 5]))
 def test_a_tripled_p99_fails_however_many_requests_fail_on_both_sides(seed, failing, slow, wait_ms, seeds):
@@ -32,6 +33,7 @@ def test_a_tripled_p99_fails_however_many_requests_fail_on_both_sides(seed, fail
     assert outcome(baseline, side) == "failed"
 
 
+@pytest.mark.costly
 @settings(max_examples=8)
 @given(st.integers(), st.floats(0.002, 0.3), st.floats(0, 0.05), st.sampled_from([1, 3, 5]))
 def test_late_answers_in_place_of_failures_are_no_loss(seed, failing, still_failing, seeds):
@@ -52,6 +54,7 @@ HARMS = {
 }
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("harm", HARMS)
 @pytest.mark.parametrize(("harmed", "expected"), [(5, "failed"), (4, "undecided"), (1, "undecided")])
 @pytest.mark.parametrize("seeds", [12, 60])

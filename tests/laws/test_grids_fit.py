@@ -31,6 +31,8 @@ from splitbrain.experiments.views.terminal.group_view import runs_by_variant
 from splitbrain.experiments.views.terminal.output import console
 from splitbrain.experiments.views.terminal.screen_notes import problem_lines
 
+pytestmark = pytest.mark.costly
+
 FRAME_LINES = 20  # for the headings, the commands and the verdict
 # Shrinking a grid takes minutes.
 FEW = settings(

@@ -16,8 +16,8 @@ from splitbrain.experiments.results.harms.causes.states import states_of
 from splitbrain.experiments.run.trial import plan_of
 
 
-def long(*values):
-    return pytest.param(*values, marks=pytest.mark.long)
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
 
 
 def ring(nodes, layout, racks):
@@ -56,9 +56,10 @@ def test_every_member_owns_keys_whoever_has_joined_or_left(partitioner, seed):
         assert all(map(placed.owned_by, members))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("racks", [1, 3])
 @pytest.mark.parametrize(
-    ("servers", "tokens"), [(10, 16), (60, 4), (60, 16), (60, 256), (1000, 4), long(300, 256), long(1000, 256)]
+    ("servers", "tokens"), [(10, 16), (60, 4), (60, 16), (60, 256), (1000, 4), slow(300, 256), slow(1000, 256)]
 )
 def test_servers_share_keys_with_as_many_as_the_formula_says(servers, tokens, racks):
     """Lynch and Snyder, "Cassandra Availability with Virtual Nodes": each token draws 2 (N - 1) neighbours."""
@@ -69,7 +70,9 @@ def test_servers_share_keys_with_as_many_as_the_formula_says(servers, tokens, ra
     assert mean(len(nodes) - 1 for nodes in sharing) == pytest.approx(expected, rel=0.15)
 
 
-@pytest.mark.parametrize("servers", [10, 30, long(100), long(300), long(1000)])
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize("servers", [10, 30, slow(100), slow(300), slow(1000)])
 def test_the_failed_share_and_the_outage_are_of_the_keys_that_lost_their_quorum(servers):
     rng = random.Random(servers)
     tokens, dead = rng.choice([4, 16, 64]), set(rng.sample(range(servers), servers * 2 // 5))

@@ -25,7 +25,7 @@ from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.cells import on_users
 
 METRICS = ("availability", "latency_p50_ms", "latency_p99_ms")
-FILES = [0, 1, 2, 3, *(pytest.param(number, marks=pytest.mark.long) for number in range(4, 40))]
+FILES = [0, 1, 2, 3, *(pytest.param(number, marks=pytest.mark.slow) for number in range(4, 40))]
 
 
 def sql_median(values):
@@ -33,6 +33,7 @@ def sql_median(values):
         return database.execute("SELECT median(x) FROM unnest(?::DOUBLE[]) seeds(x)", [list(values)]).fetchone()[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", FILES)
 def test_each_median_on_a_screen_is_that_of_sql(number, tmp_path):
     store = tmp_path / "runs"

@@ -43,6 +43,7 @@ def answering(operations, since_s, until_s=100):
     return {None if operation.error else operation.server for operation in due}
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("choose", ["auto", "leader", "nearest", "spread", "session"])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_switching_off_a_server_that_is_no_member_fails_no_request(system, choose):
@@ -62,6 +63,7 @@ def test_switching_off_a_server_that_is_no_member_fails_no_request(system, choos
     assert set() < answering(operations, 4) <= members
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", ["dynamo", "pinned", "etcd"])
 def test_clients_use_a_spare_that_was_added_and_a_server_that_came_back(system):
     chaos = {"at": "500ms", "for": "2s", "remove_node": "n2"}, {"at": "3s", "add_node": "n5"}
@@ -93,6 +95,7 @@ def test_clients_stay_with_a_region_of_spares_but_not_with_one_that_has_left(reg
     assert answering(history(system, removal, load={"client_regions": region}, cluster=cluster), 6) == servers
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", ["dynamo", "etcd"])
 def test_services_use_only_members_too(system, tmp_path):
     (tmp_path / "proxy.py").write_text(PROXY)

@@ -58,11 +58,12 @@ def variants_of(file):
     return list(dict.fromkeys(plan["variant"] for plan in plans))
 
 
-def long_beyond(count, cases):
-    return [*cases[:count], *(pytest.param(case, marks=pytest.mark.long) for case in cases[count:])]
+def slow_beyond(count, cases):
+    return [*cases[:count], *(pytest.param(case, marks=pytest.mark.slow) for case in cases[count:])]
 
 
-@pytest.mark.parametrize("file", long_beyond(1, FILES))
+@pytest.mark.slow
+@pytest.mark.parametrize("file", slow_beyond(1, FILES))
 def test_a_variant_against_the_first_of_its_file(file, tmp_path):
     store, (first, *others) = Store(tmp_path), variants_of(file)
     side = store.run(file, 1, "--variant", random.Random(file).choice(others))
@@ -70,7 +71,7 @@ def test_a_variant_against_the_first_of_its_file(file, tmp_path):
         store.check(store.run(file, seed, "--variant", first), side)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("draw", range(4))
 @pytest.mark.parametrize("file", MUTANTS)
 def test_a_mutant_against_its_right_system(file, draw, tmp_path):

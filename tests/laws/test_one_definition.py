@@ -17,8 +17,10 @@ from support.stores.listing import runs
 
 from splitbrain import load_runs
 
+pytestmark = pytest.mark.costly
+
 QUICK_SEED = 5  # it has an open loop beside a closed one
-SEEDS = [seed if seed == QUICK_SEED else pytest.param(seed, marks=pytest.mark.long) for seed in range(20)]
+SEEDS = [seed if seed == QUICK_SEED else pytest.param(seed, marks=pytest.mark.slow) for seed in range(20)]
 LABELLED = 3  # so many combinations of labels are drawn for each file
 NEAR = 1e-5  # ten nanoseconds, in milliseconds; each outage begins a nanosecond after the last answer
 UNITS = {"ms": "ms", "s": "/s"}  # by the end of a metric's name
@@ -174,12 +176,14 @@ def assert_one_table(drawn, names):
     return columns.keys()
 
 
+@pytest.mark.slow
 def test_the_table_of_whole_runs_has_every_harm_and_the_medians_of_the_seeds(drawn):
     columns = assert_one_table(drawn, [])
     assert {"availability", "latency_p50_ms", "latency_p99_ms"} <= columns
     assert {name for name in HARMS if any(run.summary.metrics.get(name) for run in drawn.runs)} <= columns
 
 
+@pytest.mark.slow
 def test_so_has_a_table_of_any_metrics_with_labels(drawn):
     names = list(drawn.measured(drawn.runs[0]))
     assert set(names) <= assert_one_table(drawn, names)

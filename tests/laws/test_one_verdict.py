@@ -15,6 +15,8 @@ from splitbrain.experiments.compare.sides import pairing as sides
 from splitbrain.experiments.compare.sides.pairing import by_design
 from splitbrain.experiments.results.opening import find_runs
 
+pytestmark = pytest.mark.slow
+
 DESIGNS = (
     {"system": "raft"},
     {"system": {"raft": {"election_timeout": "700ms..900ms"}}},
@@ -42,7 +44,7 @@ def drawn(seed):
     } | ({"scenarios": {"calm": [], "fault": steps}} if seed % 2 else {"chaos": steps})
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 24))])
+@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 24))])
 def test_all_views_have_one_verdict_which_swapping_mirrors(seed, tmp_path):
     def command(*args):
         return splitbrain(*args, store=tmp_path / "runs")
@@ -75,7 +77,7 @@ def numbers(text):
     return set(re.findall(r"(?<![\w.-])\d+(?:[,.]\d+)*", text))
 
 
-@pytest.mark.parametrize("seed", [2, 3, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(4, 60))])
+@pytest.mark.parametrize("seed", [2, 3, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 60))])
 def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_differ(seed, tmp_path):
     def command(*args):
         return splitbrain(*args, store=tmp_path / "runs").out

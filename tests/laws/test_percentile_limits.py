@@ -4,6 +4,7 @@ import json
 from itertools import product
 
 import duckdb
+import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
@@ -58,6 +59,7 @@ def limits_on(history):
     return holds
 
 
+@pytest.mark.costly
 @settings(max_examples=EXAMPLES, phases=(Phase.explicit, Phase.generate))  # shrinking takes minutes
 @given(experiment=experiments())
 def test_runs_hunts_and_conditions_judge_limits_as_a_query_does(tmp_path_factory, experiment):

@@ -28,14 +28,14 @@ def test_the_numbers_are_those_of_sql_on_a_few_files(tmp_path):
     assert judged(true, (5, 6, 13), tmp_path).keys() >= {"gap", "share", "slow", "rate", "overlapping", "repeated"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 4 * BATCH, BATCH))
 def test_the_numbers_are_those_of_sql_on_more_files(first, tmp_path):
     found = judged(true, range(first, first + BATCH), tmp_path)
     assert found.keys() >= {"gap", "gap that goes on", "failed", "stale", "slow", "medians", "rate", "repeated"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 40])
 @pytest.mark.parametrize(("draw", "case"), [(draw_refusing_file, "refused"), (draw_crowded_file, "joined")])
 def test_the_numbers_are_those_of_sql_with_refusals_and_joined_periods(draw, case, first, tmp_path):
@@ -48,7 +48,7 @@ def test_the_entries_of_blocks_are_those_of_sql_on_a_few_files(tmp_path):
     assert found.keys() >= {"failed", "total outage", "p50", "mean rate", "by users", "overlapping", "json blocks"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 120, 10))
 def test_the_entries_of_blocks_are_those_of_sql_on_more_files(first, tmp_path):
     found = judged(true_blocks, range(first, first + 10), tmp_path)
@@ -61,27 +61,29 @@ def test_the_numbers_of_scenarios_are_those_of_sql_on_a_few_files(tmp_path):
     assert found.keys() >= {"gap", "captions", "entries", "slowest periods", "after the heal"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 120, 10))
 def test_the_numbers_of_scenarios_are_those_of_sql_on_more_files(first, tmp_path):
     assert judged(true_scenarios, range(first, first + 10), tmp_path).keys() >= {"gap", "captions", "entries"}
 
 
+@pytest.mark.costly
 def test_a_step_that_changes_no_operation_changes_no_sum(tmp_path):
     assert unmoved(12, tmp_path).keys() == {"same", "gaps"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 2 * BATCH, BATCH))
 def test_a_step_that_changes_no_operation_changes_no_sum_on_more_files(first, tmp_path):
     assert judged(unmoved, range(first, first + BATCH), tmp_path)["same"] >= BATCH / 2
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_step_that_changes_no_operation_hides_no_time_without_answers_amid_slow_answers(tmp_path):
     unmoved(121, tmp_path)
 
 
+@pytest.mark.costly
 def test_a_run_whose_waits_are_bucketed_is_marked_as_approximate_and_has_the_same_sums(tmp_path, monkeypatch):
     def shown(name):
         screen = run_file(draw_file(1), tmp_path / name).out
@@ -99,6 +101,8 @@ def test_a_run_whose_waits_are_bucketed_is_marked_as_approximate_and_has_the_sam
     assert not unmarked.search(screen)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("released", RELEASED_STORES, ids=lambda store: store.parent.name)
 def test_the_runs_of_a_release_get_periods_when_they_are_read(released, tmp_path):
     store = shutil.copytree(released, tmp_path / "runs")
@@ -111,17 +115,18 @@ def test_the_runs_of_a_release_get_periods_when_they_are_read(released, tmp_path
             assert re.search(r"^[\d.]+-[\d.].* s.*: ", command("show", run.path, store=store).out, re.M), run.path.name
 
 
+@pytest.mark.costly
 def test_two_designs_with_different_schedules_are_shown_at_any_width(tmp_path):
     assert robust(14, tmp_path)["with periods"]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 10])
 def test_two_designs_with_different_schedules_are_shown_on_more_files(first, tmp_path):
     assert judged(robust, range(first, first + 10), tmp_path)["with periods"]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("interrupted_s", [0.5, 3.05, 6.5])
 def test_an_interrupted_run_is_shown(interrupted_s, tmp_path):
     for seed in (2, 8, 10):

@@ -8,6 +8,8 @@ from support.debugging import written
 
 from splitbrain.experiments.results.opening import find_runs
 
+pytestmark = pytest.mark.costly
+
 WRITES = "function NOT IN ('read', 'get')"
 ONE_COPY = {"like": "cassandra", "n": 1}
 STORES = [
@@ -76,11 +78,13 @@ def assert_laws(folder, file, settings, *options):
     return len(missing)
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("seed", range(28))
 def test_each_key_is_written_once_in_the_warm_up_and_read_at_the_end(tmp_path, seed):
     assert_laws(tmp_path, *drawn_file(seed))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(6))
 def test_the_lost_writes_are_the_keys_that_no_final_read_finds(tmp_path, seed):
     rng = Random(seed)
@@ -118,6 +122,7 @@ def test_a_removal_moves_the_keys_of_the_old_server(tmp_path):
     assert assert_laws(tmp_path / "with", *ring([{"at": "2s", "remove_node": "n3"}, wipe(12, "n3")])) == 0
 
 
+@pytest.mark.slow
 @pytest.mark.ray
 def test_the_same_holds_on_ray(tmp_path):
     file, settings = ring([wipe(6, "n1")])

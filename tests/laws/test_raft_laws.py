@@ -48,7 +48,7 @@ def test_a_law_holds_on_a_sample(law):
     assert judged(law, range(SAMPLE)) >= JUDGED[law]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(SAMPLE, 300, 50))
 @pytest.mark.parametrize("law", JUDGED)
 def test_a_law_holds_on_more_experiments(law, first):
@@ -74,7 +74,7 @@ def has_leases_and_ticks(seed):
     return cluster.settings.reads == "lease" and cluster.is_like_etcd
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_safety_finds_a_server_that_campaigns_during_a_lease(monkeypatch):
     """To save time, it skips the experiments that the fix has no effect on."""
     monkeypatch.setattr(Elections, "is_bound_by_lease", lambda _: False)
@@ -82,6 +82,7 @@ def test_safety_finds_a_server_that_campaigns_during_a_lease(monkeypatch):
         judged(safety, filter(has_leases_and_ticks, range(3000)))
 
 
+@pytest.mark.costly
 def test_bounded_staleness_finds_renewals_that_last_too_long(monkeypatch):
     is_fresh = Reads.is_fresh
     monkeypatch.setattr(Reads, "is_fresh", lambda raft, bound_ns: is_fresh(raft, 2 * bound_ns))
@@ -95,7 +96,7 @@ def has_removal(seed):
     return any(fault.removed for fault in draw_faults(rng, cluster.layout))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_availability_finds_a_removed_server_that_does_not_learn_of_it(monkeypatch):
     monkeypatch.setattr(RaftSettings, "sends_removal_notices", False)
     with pytest.raises(AssertionError, match=r"(?s)is owed all answers.*remove_node"):

@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 import duckdb
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
@@ -15,6 +16,8 @@ from support.command import splitbrain, write
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import batch, runner
+
+pytestmark = pytest.mark.costly
 
 FILE = "name: reuse\nsystem: raft\ncluster: {nodes: 1}\nworkload: {register: {rate: 10/s}}\nduration: 1s\nrepeat: 2\n"
 COMMANDS = {

@@ -22,6 +22,8 @@ from splitbrain.experiments.tools.search.hunt.search_space import Kind, SearchSp
 from splitbrain.experiments.tools.search.hunt.server_faults import server_faults
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
+pytestmark = pytest.mark.costly
+
 NAMES = ("db", "lock", "web", "cache")
 ELECTING = ("raft", "bully")
 REPLICATED = st.tuples(st.sampled_from(ELECTING), st.integers(2, 3))

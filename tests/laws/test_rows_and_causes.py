@@ -57,11 +57,12 @@ def rows_with_losses(seed, store):
     return len(stated)
 
 
-@pytest.mark.parametrize("first", [0, *(pytest.param(first, marks=pytest.mark.long) for first in range(6, 60, 6))])
+@pytest.mark.costly
+@pytest.mark.parametrize("first", [0, *(pytest.param(first, marks=pytest.mark.slow) for first in range(6, 60, 6))])
 def test_a_lost_write_stands_in_the_row_in_which_it_was_acknowledged(first, store):
     assert sum(rows_with_losses(seed, store) for seed in range(first, first + 6))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_cause_without_a_length_held_for_most_of_its_harm(tmp_path):
     assert sum(true(seed, tmp_path)["error"] for seed in range(100, 130))

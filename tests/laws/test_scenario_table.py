@@ -95,7 +95,8 @@ def with_outage(run, time_ms):
     return Run(run.plan, replace(run.summary, run=made.run, dir=made.dir, impact=impact))
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 6))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 6))])
 def test_each_cell_agrees_with_sql_over_its_runs_made_alone(tmp_path, seed):
     draw = random.Random(seed)
     scenarios = {"calm": []} | {
@@ -147,6 +148,7 @@ def test_writes_that_all_designs_lose_at_one_service_hide_no_other_loss(group):
     assert is_fine == {"kill at db": [False, False], "kill at app": [True, False]}
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(10))
 def test_a_service_that_no_design_survives_hides_no_difference(group, seed):
     draw = random.Random(seed)
@@ -162,6 +164,7 @@ def test_a_service_that_no_design_survives_hides_no_difference(group, seed):
     assert (row.names, row.places) == ((name,), (place,))
 
 
+@pytest.mark.costly
 def test_the_leader_is_the_worst_place_and_its_region_is_named(tmp_path):
     down = {"places": "servers", "chaos": [{"at": "$start", "for": "2s", "pause": {"nodes": "$place"}}]}
     raft = {"raft": {"election_timeout": "1s..2s", "heartbeat": "300ms"}}
@@ -174,6 +177,7 @@ def test_the_leader_is_the_worst_place_and_its_region_is_named(tmp_path):
     assert heads(table)[0].removesuffix(")").partition(" (leader in ")[2] in (leader, leader.rpartition("-")[0])
 
 
+@pytest.mark.costly
 def test_only_waits_that_users_notice_are_marked(tmp_path):
     def delayed(time):
         return [{"at": "1s", "for": "1500ms", "delay": {"nodes": "all", "time": time, "direction": "out"}}]
@@ -184,6 +188,7 @@ def test_only_waits_that_users_notice_are_marked(tmp_path):
     assert [cell["scenario"] for cell in cells if "slower" in cell["marks"]] == ["slow", "disks"]
 
 
+@pytest.mark.costly
 def test_more_stale_reads_than_usual_are_marked(tmp_path):
     workload = {"register": {"rate": "150/s", "keys": 2, "timeout": "200ms"}}
     cluster = {"regions": {"us-east-1": 1, "us-east-2": 1}}
@@ -193,6 +198,7 @@ def test_more_stale_reads_than_usual_are_marked(tmp_path):
     assert ["stale_reads" in cell["marks"] for cell in (calm, cut, miss)] == [False, True, False]
 
 
+@pytest.mark.costly
 def test_a_design_that_answers_nobody_has_no_downtime_of_zero(tmp_path):
     workload = {"register": BASE["workload"]["register"] | {"timeout": "100us"}}
     calm, cut, _ = splitbrain.run(BASE | {"workload": workload, "scenarios": SCENARIOS}, store=tmp_path).scenarios()
@@ -212,7 +218,9 @@ def test_a_fault_that_hit_nothing_has_no_value(group):
     assert [cell["downtime_ms"] for cell in group.scenarios() if cell["scenario"] == "miss"] == [None, None]
 
 
-@pytest.mark.parametrize("designs", [1, 2, 3, pytest.param(12, marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize("designs", [1, 2, 3, pytest.param(12, marks=pytest.mark.slow)])
 def test_fifteen_failures_all_stand_on_the_screen(group, designs):
     """Blocks are read from the store, so from three designs on these made-up runs have the screen of `--full`."""
     draw, left_out = random.Random(designs), (LeftOut("disk", "disk stalled", "it has no disk " * 9),)
@@ -237,6 +245,7 @@ def test_fifteen_failures_all_stand_on_the_screen(group, designs):
     assert "left out: disk stalled" in out.getvalue()
 
 
+@pytest.mark.costly
 def test_the_printed_command_names_the_worst_cell(group, store):
     (line,) = (line for line in command("show", group.group, store=store).out.splitlines() if "why:" in line)
     worst = max(group.scenarios(), key=lambda cell: cell["downtime_ms"] or 0)
@@ -271,6 +280,7 @@ def test_a_run_has_the_same_harms_in_its_group_its_cell_and_python(group, store)
         assert [(one.kind, one.share) for one in harms] == [(one["kind"], one["share"]) for one in cell["harms"]]
 
 
+@pytest.mark.slow
 def test_the_screen_markdown_and_junit_have_the_same_statements(tmp_path):
     file, results = tmp_path / "small.yaml", tmp_path / "results.xml"
     scenarios = {"calm": [], "cut": {"title": "a | <b>*c*", "chaos": CUT}, "miss": MISS}
@@ -291,6 +301,7 @@ def changed(document):
     return {loss["point"] for outcome in document["outcomes"] for loss in outcome["losses"]}
 
 
+@pytest.mark.slow
 def test_designs_are_compared_within_each_schedule_of_a_matrix(tmp_path):
     group = splitbrain.run(BASE | {"variants": DESIGNS, "matrix": {"chaos": [[], CUT]}}, store=tmp_path)
     compared = splitbrain.compare(group)
@@ -299,6 +310,7 @@ def test_designs_are_compared_within_each_schedule_of_a_matrix(tmp_path):
     assert "{" not in compared.text().replace("`final: {}`", "")
 
 
+@pytest.mark.slow
 def test_two_groups_are_gated_cell_by_cell(group, store, tmp_path):
     one_copy = SCENARIOS | {"cut": {"chaos": CUT, "system": BASE["system"]}}
     before = splitbrain.run(BASE | {"variants": DESIGNS, "scenarios": one_copy}, store=store)
@@ -310,6 +322,7 @@ def test_two_groups_are_gated_cell_by_cell(group, store, tmp_path):
     assert command(*gated, "--markdown", store=store).out.count("| without a fault") == 1
 
 
+@pytest.mark.costly
 def test_sides_that_differ_only_in_faults_are_gated(group, store):
     document = command(
         "compare", group.group, "--group-by", "scenario", "--fail-on", "worse", "--json", store=store
@@ -317,6 +330,7 @@ def test_sides_that_differ_only_in_faults_are_gated(group, store):
     assert document["gate"]["outcome"] == "failed"
 
 
+@pytest.mark.slow
 def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
     regions = {"one": {"us-east-1": 1, "us-east-2": 1}, "both": {"eu-west-1": 1, "eu-west-2": 1}}
     variants = {name: DESIGNS[name] | {"cluster": {"regions": own}} for name, own in regions.items()}
@@ -327,7 +341,7 @@ def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
     assert "cut at the worst target" in changed(document)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_equal_designs_seldom_fail_the_gate(tmp_path):
     workload = {"register": {"rate": "20/s", "timeout": "500ms"}}
     file = BASE | {"system": "raft", "cluster": {"nodes": 3}, "workload": workload, "scenarios": "common", "repeat": 8}

@@ -57,6 +57,7 @@ def facts(runs):
     return cells({"": runs}, ""), strips
 
 
+@pytest.mark.costly
 @FEW
 @given(experiments())
 def test_seeds_and_their_order_change_no_fact_and_remove_no_row(runs_of, experiment):
@@ -67,6 +68,7 @@ def test_seeds_and_their_order_change_no_fact_and_remove_no_row(runs_of, experim
     assert {row.title for row in overview({"": one}).metrics} <= cells({"": one + other}, "").keys()
 
 
+@pytest.mark.costly
 @FEW
 @given(experiments())
 def test_names_and_expectations_change_no_fact_and_remove_no_row(runs_of, experiment):

@@ -61,6 +61,8 @@ def drawn_schedule(seed):
     return [trigger | drawn_step(draw, written, trigger.get("count", 1)) for trigger in triggers], written
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("seed", range(20))
 def test_a_step_was_injected_as_often_as_written_or_is_untested(seed, tmp_path):
     chaos, written = drawn_schedule(seed)

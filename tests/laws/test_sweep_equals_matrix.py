@@ -63,6 +63,7 @@ def as_text(values):
     return {path: str(value) for path, value in values.items()}
 
 
+@pytest.mark.costly
 @given(st.fixed_dictionaries({}, optional=KEYS), st.lists(st.sampled_from(list(AXES)), min_size=1, max_size=2))
 @example({"scenarios": KILL}, ["workload.register.timeout", "chaos.0.for"])
 @settings(max_examples=15)
@@ -79,6 +80,7 @@ def test_an_axis_that_the_scenarios_set_is_refused(tmp_path):
         plan_sweep(file, [Axis("duration", ("3s", "4s"))], sets={}, fabric="sim")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("verdict", "code"), [("disagrees", 0), ("holds", 1)])
 def test_a_claim_decides_both_exit_codes(tmp_path, verdict, code):
     claim = {

@@ -156,7 +156,8 @@ def assert_names_change_nothing(run, table):
         assert other.is_lower_bound(twins) == table.is_lower_bound([group])
 
 
-@pytest.mark.parametrize("examples", [4, pytest.param(40, marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize("examples", [4, pytest.param(40, marks=pytest.mark.slow)])
 def test_the_table_of_a_stored_run_obeys_the_laws(examples, monkeypatch):
     @settings(max_examples=examples, deadline=None)
     @given(experiments(), st.booleans())

@@ -74,6 +74,7 @@ def has_cliff(groups, row, place, timeouts_ms):
     return any((run.history().query("requests", query).fetchall()[0][0] or 0) >= CLIFF for run in own)
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 30))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 30))])
 def test_five_percent_of_a_timeout_changes_no_conclusion(seed, tmp_path):
     assert list(changed_conclusions(seed, tmp_path)) == []

@@ -21,6 +21,8 @@ from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store.summary import StepRecord
 from splitbrain.experiments.views.tables.worst_cell import worst_cell
 
+pytestmark = pytest.mark.costly
+
 BASE = {
     "name": "overlap",
     "cluster": {"nodes": 3},

@@ -25,6 +25,8 @@ from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.results.survival.fault_variants import shown_survival
 from splitbrain.experiments.views.overview.served import pool_title
 
+pytestmark = pytest.mark.costly
+
 EXAMPLES = max(3, settings().max_examples // 10)  # each one runs an experiment
 FAULTS = [{"crash": {"nodes": "n1"}}, {"pause": {"nodes": ["n1", "n2"]}}, {"partition": {"isolate": "n2"}}]
 OPEN_LOOP = {"rate": "30/s", "clients": 150}  # enough clients to send every request, so the history has them all

@@ -76,18 +76,21 @@ def assert_rows_are_true(seed, folder):
     return seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [5, 6])
 def test_the_rows_are_those_of_sql_on_a_few_files(seed, tmp_path):
     assert assert_rows_are_true(seed, tmp_path)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(0, 100, 25))
 def test_the_rows_are_those_of_sql_on_more_files(first, tmp_path_factory):
     seen = [assert_rows_are_true(seed, tmp_path_factory.mktemp("why")) for seed in range(first, first + 25)]
     assert set().union(*seen) >= {"failed", "no_answers_ms", "slow", "stale", "answers"}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_the_end_has_the_writes_that_final_reads_lack(seed, tmp_path):
     rng = random.Random(seed)

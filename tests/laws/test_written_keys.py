@@ -138,11 +138,12 @@ def test_the_generator_writes_every_key():
     assert keys - {*VALUES, *BLOCKS, "random"} == {"name", "fault", "during"}
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(12))
 def test_each_written_key_takes_effect_or_the_user_is_told(seed):
     assert list(silent_keys(seed)) == []
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_many_schedules():
     assert [found for seed in range(12, 400) for found in silent_keys(seed)] == []

@@ -14,10 +14,12 @@ from support.toolchains import needs_stepper
 
 from splitbrain.cluster.processes import program
 
+pytestmark = pytest.mark.costly
+
 JUMP = {"at": "200ms", "clock_jump": {"nodes": "n0", "by": "1h"}, "for": "200ms"}
 RAY_START_MS = 5000  # on Ray the run's time passes while a program starts, which takes seconds on a busy machine
 on_both_fabrics = pytest.mark.parametrize(
-    "fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.long])], indirect=True
+    "fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.slow])], indirect=True
 )
 
 
@@ -117,7 +119,7 @@ def test_without_ptrace_the_run_is_in_real_time(monkeypatch, tmp_path):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_program_that_begins_to_spin_is_run_again_in_real_time(tmp_path):
     assert_fell_back(tmp_path, "a thread computes without ever waiting", "spin")
 

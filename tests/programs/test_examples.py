@@ -39,12 +39,15 @@ def maelstrom(command, program, options):
     return splitbrain("maelstrom", command, "--json", "-w", program.name, "--bin", program, *options.split())
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_the_echo_node_passes(folder):
     result = maelstrom("test", folder / "echo", "--node-count 1 --time-limit 10 --availability total")
     assert result.code == 0, result
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @needs_stepper
 def test_the_experiment_passes_in_virtual_time(folder):
     result = splitbrain("run", folder / "mine.yaml", "--json")
@@ -53,14 +56,14 @@ def test_the_experiment_passes_in_virtual_time(folder):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_ten_runs_of_a_seed_have_one_digest(folder):
     (digest,) = {splitbrain("run", folder / "mine.yaml", "--json").document["runs"][0]["digest"] for _ in range(10)}
     assert digest
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_hunt_finds_the_mistake(folder):
     result = maelstrom("hunt", folder / "broadcast", "--runs 100 --budget 10m --shrink 0 --jobs 1 -- --mistake")
     assert result.code == 1, result
@@ -68,20 +71,20 @@ def test_a_hunt_finds_the_mistake(folder):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_hunt_finds_nothing_in_the_right_node(folder):
     result = maelstrom("hunt", folder / "broadcast", "--runs 30 --budget 10m --jobs 1")
     assert result.code == 0, result
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_broadcast_node_passes_in_real_time(folder):
     sets = ["--set", "system.program.clock=real"]
     assert splitbrain("run", folder / "mine.yaml", *sets).code == 0
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_benchmark_measures_each_language():
     for tool in TOOLS.values():
         require(tool)

@@ -4,6 +4,8 @@ import pytest
 from support import moody
 from support.toolchains import needs_stepper
 
+pytestmark = pytest.mark.costly
+
 FAILURES = {
     "raise": ("n0 exited with status 1", "KeyError: 'planted'"),
     "signal": ("n0 was killed by SIGKILL", "about to act"),
@@ -17,6 +19,7 @@ def failure(done):
     return verdict.reason
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 @pytest.mark.parametrize("mood", FAILURES)
 def test_a_failure_ends_the_run_and_shows_the_last_output(mood, clock, tmp_path):
@@ -30,6 +33,7 @@ def test_an_exit_is_noticed_though_a_child_keeps_the_output_open(clock, tmp_path
     assert "n0 exited with status 1" in failure(moody.run(tmp_path, "raise", "child", clock=clock, duration="1h"))
 
 
+@pytest.mark.sampled(every=3)
 @needs_stepper
 @pytest.mark.parametrize(
     ("mood", "words"),
@@ -39,7 +43,7 @@ def test_an_exit_is_noticed_though_a_child_keeps_the_output_open(clock, tmp_path
         ("list", "which is no message"),
         ("deep", "more than 100 levels"),
         ("deeper", "which is no message"),
-        pytest.param("huge", "n0 printed a line of more than 16 MiB", marks=pytest.mark.long),
+        pytest.param("huge", "n0 printed a line of more than 16 MiB", marks=pytest.mark.slow),
         ("stranger", "n0 sent a message to 'n9', but the servers are n0 to n1"),
         ("reply-list", "in_reply_to must be"),
         ("reply-none", "in_reply_to must be"),
@@ -67,13 +71,13 @@ def test_a_missing_flush_is_noticed_though_the_program_has_timers(duration, vali
     assert all(part in verdict.reason for part in ("n0 ha", words, "flush its output"))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_missing_flush_is_noticed_in_real_time(tmp_path):
     reason = failure(moody.run(tmp_path, "unflushed", clock="real", duration="1h"))
     assert "n0 has not answered init within 10 s. It must print its answer, and flush" in reason
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 def test_a_long_log_blocks_nothing_and_keeps_both_ends(clock, tmp_path):
     done = moody.run(tmp_path, "verbose", "raise", clock=clock, duration="1h")

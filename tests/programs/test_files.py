@@ -57,9 +57,10 @@ def test_what_does_not_fit_a_program_is_refused(settings, words, tmp_path):
     assert words in error_in(moody.write(tmp_path, **settings))
 
 
+@pytest.mark.costly
 @needs_stepper
 @pytest.mark.parametrize(
-    "command", ["'./my node.py'", pytest.param(f"{sys.executable} -S 'my node.py'", marks=pytest.mark.long)]
+    "command", ["'./my node.py'", pytest.param(f"{sys.executable} -S 'my node.py'", marks=pytest.mark.slow)]
 )
 def test_paths_are_relative_to_the_file_and_a_changed_program_is_noticed(command, tmp_path, monkeypatch):
     (folder := tmp_path / "project").mkdir()

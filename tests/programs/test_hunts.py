@@ -11,7 +11,7 @@ from support.toolchains import needs_stepper
 
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 NEMESES = ("", "--nemesis none")
 
 
@@ -72,7 +72,7 @@ def test_a_program_that_answers_nothing_does_not_pass():
     assert (said.code, "no identifier was given out" in said.out) == (2, True)  # as Maelstrom exits for unknown
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_lost_message_shrinks_to_its_story():
     said = hunt("-w broadcast --node-count 5 --orders 0", "once")
     path, file = found_file()
@@ -87,20 +87,20 @@ def test_a_lost_message_shrinks_to_its_story():
     assert (again.code, "the same run" in again.out) == (1, True)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_race_needs_no_fault():
     said = hunt("-w g-counter --node-count 3 --nemesis none", "shared-counter")
     assert (said.code, "wrong sum" in said.out, "-> lin-kv: write" in said.out) == (1, True, True)
     assert not found_file()[1].get("chaos")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_server_that_hangs_is_found():
     said = hunt("-w broadcast --node-count 2 --nemesis none", "hangs")
     assert (said.code, "n0 responds to no read" in said.out) == (1, True)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [
@@ -116,7 +116,7 @@ def test_a_right_program_is_not_accused(line):
     assert said.code == 0, said.out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_program_that_is_only_slow_is_not_accused():
     line = "-w broadcast --node-count 2 --time-limit 5 --rate 20 --nemesis partition"
     assert maelstrom(f"test {line}", "challenge_node.py", "slow").code == 1

@@ -4,6 +4,7 @@ import json
 import subprocess
 import sys
 
+import pytest
 from support import moody
 from support.requirements import skip_without
 from support.seccomp import refusing
@@ -17,6 +18,7 @@ def in_docker(*arguments, store):
     return " ".join(subprocess.run(command, capture_output=True, text=True, check=True).stdout.split())
 
 
+@pytest.mark.costly
 @skip_without("fixed-addresses")
 def test_the_run_is_the_same_and_notes_that_addresses_vary(tmp_path):
     outside = moody.run(tmp_path / "outside").stored.summary
@@ -26,6 +28,7 @@ def test_the_run_is_the_same_and_notes_that_addresses_vary(tmp_path):
     assert json.loads(inside.read_text())["digest"] == outside.digest is not None
 
 
+@pytest.mark.costly
 @needs_stepper
 def test_a_hunt_has_the_note_too(tmp_path):
     hunt = ["hunt", moody.write(tmp_path, chaos=[]), "--runs", "1", "--jobs", "1"]

@@ -14,7 +14,7 @@ from support.toolchains import needs_stepper
 from splitbrain.cluster.processes.inherited_variables import inherited_values, sent_variables
 from splitbrain.experiments.define.plan.user_files import user_files
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 
 SECRET = "made-up-3f9a1c"
 NODE = shlex.join([sys.executable, "-S", str(moody.NODE)])
@@ -91,7 +91,7 @@ def test_a_cluster_gets_the_value_of_the_command_and_no_other_variable(monkeypat
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_program_on_ray_gets_the_variable():
     command = [sys.executable, "-m", "splitbrain", "run", written_file(), "--fabric", "ray", "--set", "final.wait=1s"]
     subprocess.run(command, check=False)  # a Ray that other tests share has an older environment

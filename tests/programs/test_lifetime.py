@@ -11,6 +11,7 @@ from support.waiting import until
 pytestmark = skip_without("linux")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 def test_a_run_ends_the_children_of_its_programs(clock, tmp_path):
     chaos = [{"at": "50ms", "crash": {"nodes": "n0"}, "for": "50ms"}, {"at": "50ms", "pause": {"nodes": "n1"}}]
@@ -19,7 +20,7 @@ def test_a_run_ends_the_children_of_its_programs(clock, tmp_path):
     until(lambda: not moody.processes_with(tmp_path))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 @pytest.mark.parametrize(
     ("number", "fabric_name"),

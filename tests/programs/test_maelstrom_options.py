@@ -32,6 +32,7 @@ def test_the_defaults_are_maelstroms():
     assert not warnings
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workload", WORKLOADS)
 def test_each_workload_gives_a_valid_file(workload, tmp_path):
     said = maelstrom(f"file -w {workload} --nemesis partition,kill,pause,one-way --key-count 3 --latency 5")
@@ -39,6 +40,7 @@ def test_each_workload_gives_a_valid_file(workload, tmp_path):
     assert (said.code, splitbrain("validate", file).code) == (0, 0)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("line", "path", "value"),
     [
@@ -95,6 +97,7 @@ def test_a_word_without_an_option_is_named():
     assert "`kill` belongs to no option" in file_of("--nemesis partition kill")[1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("line", "words"),
     [

@@ -12,7 +12,7 @@ from support.command import splitbrain
 from support.maelstrom import maelstrom
 from support.toolchains import needs_stepper
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 LATEST = Path("store/latest")
 SHORT = "--node-count 2 --time-limit 1 --rate 50"
 
@@ -61,6 +61,7 @@ def test_a_valid_broadcast_has_the_fields_that_people_read():
     assert LATEST.resolve() == Path("store/current").resolve() == Path("store/broadcast/latest").resolve()
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("line", "node", "last", "fields"),
     [
@@ -173,7 +174,7 @@ BROADCAST = "-w broadcast --time-limit 20 --node-count"
 TRANSACTIONS = "-w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --availability total --node-count"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [

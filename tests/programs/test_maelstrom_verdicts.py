@@ -13,7 +13,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.tools.maelstrom.workload_fields import worst_lag
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 ALONE, PAIR = (f"--node-count {servers} --time-limit 1 --rate 50" for servers in (1, 2))
 STRICTER = "stricter than Maelstrom"
 
@@ -73,6 +73,7 @@ def test_the_form_of_a_message(extra, words):
     assert words in maelstrom(f"test -w unique-ids {ALONE}", "lone_node.py", json.dumps(extra)).out
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("line", "node", "is_stricter"),
     [
@@ -130,7 +131,7 @@ def test_the_lag_of_a_poll_begins_with_the_first_send_that_it_lacks():
     assert worst_lag(sends + polls) == {"time": 7, "process": 0, "key": "k", "lag": 5}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_endless_loop_of_answers_is_a_storm():
     said = maelstrom(f"test -w unique-ids {ALONE} --clock virtual", "lone_node.py", '{"loops": true}')
     assert (said.code, "n0 is in a message storm" in said.out, STRICTER in said.out) == (1, True, True)

@@ -33,12 +33,13 @@ def logged(folder, clock):
     return log.read_text().split() if log.exists() else []
 
 
+@pytest.mark.costly
 @needs_stepper
 def test_in_virtual_time_epoll_fails_at_the_resume(tmp_path):
     assert logged(tmp_path, "virtual") == ["4", "4.5"]
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_in_real_time_too(tmp_path):
     assert logged(tmp_path, "real")[:-1] == ["4"]

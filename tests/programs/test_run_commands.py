@@ -31,13 +31,13 @@ def test_a_run_is_replayed_and_traced_and_keeps_logs_and_hashes(tmp_path):
     assert "I am n1" in (tmp_path / "page.html").read_text()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_why_names_the_fault_unless_the_program_does_not_repeat_its_run(tmp_path):
     assert "step 1 (n0 paused) " in splitbrain("why", moody.write(tmp_path, chaos=PAUSE)).out
     assert "two runs of its program" in refused(splitbrain("why", moody.write(tmp_path, "pid", chaos=PAUSE)))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(("mood", "code", "words"), [("", 0, "twice the same"), ("pid", 1, "the two runs diverge")])
 def test_twice_tests_whether_a_program_repeats_its_run(mood, code, words, tmp_path):
     said = splitbrain("run", moody.write(tmp_path, mood), "--twice")
@@ -45,6 +45,7 @@ def test_twice_tests_whether_a_program_repeats_its_run(mood, code, words, tmp_pa
     assert words in said.out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("clock", "words"), [("virtual", "# the same run, if"), ("real", "result may differ")])
 def test_the_command_for_a_failed_run_says_whether_it_repeats(clock, words, tmp_path):
     assert words in splitbrain("run", moody.write(tmp_path, "raise", clock=clock)).out
@@ -66,7 +67,7 @@ def test_twice_is_refused_in_real_time(tmp_path):
     assert "runs in real time" in refused(splitbrain("run", moody.write(tmp_path, clock="real"), "--twice"))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_compare_shows_a_program_that_has_become_worse():
     for mood in ("", "raise"):
         moody.run("runs", mood)

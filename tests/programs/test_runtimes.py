@@ -11,7 +11,7 @@ from support.toolchains import needs_stepper
 from splitbrain.actors.programs.process import Launch
 from splitbrain.cluster.processes.program import start_process
 
-pytestmark = [needs_stepper, pytest.mark.long]
+pytestmark = [needs_stepper, pytest.mark.slow]
 
 # Each prints a random text in a second thread or a callback, one minute after it has read a line.
 GO = """package main

@@ -46,7 +46,7 @@ class Stepper:
             now_ns = wake_ns
 
 
-@pytest.fixture(scope="module", params=["built", pytest.param("sanitized", marks=pytest.mark.long)])
+@pytest.fixture(scope="module", params=["built", pytest.param("sanitized", marks=pytest.mark.slow)])
 def binary(request):
     return LOCKSTEP if request.param == "built" else sanitized_stepper()
 
@@ -75,6 +75,7 @@ def is_gone(pid):
         return True
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "wait",
     [
@@ -135,6 +136,7 @@ def test_random_bytes_depend_only_on_the_seed(start):
     assert len({*first, *other}) == 6
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("name", "seeds"), [("ruby3.1", 1), ("other", 2)])
 def test_only_rubys_random_seed_is_made_without_the_real_process_id(start, tmp_path, name, seeds):
     require("cc")
@@ -155,6 +157,8 @@ int main(void) {
     assert len({lines[0] for lines, _ in runs}) == seeds
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 def test_the_cycle_counter_reads_virtual_time_and_other_faults_still_kill(start, tmp_path):
     require("cc")
     code = """#include <stdio.h>
@@ -170,6 +174,7 @@ int main(void) {
     assert start([tmp_path / "cycles"]).to_end() == ([(0.1, "1000000")], (ENDED, "was killed by signal 11"))
 
 
+@pytest.mark.costly
 def test_input_and_output_may_be_larger_than_a_pipe(start):
     data = "".join(f"{number}\n" for number in range(300_000))
     assert start(["cat"]).step(data=data.encode()) == (NEVER, WAITS, data)
@@ -189,6 +194,7 @@ def test_a_missing_program_exits_as_in_a_shell(start, tmp_path):
     assert start([tmp_path / "missing"]).step()[1:] == (ENDED, "exited with status 127")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("poll", ["pass", "select.select([0], [], [], 0)"])
 def test_a_busy_wait_lets_time_pass(start, poll):
     code = f"end = time.monotonic() + 0.5\nwhile time.monotonic() < end: {poll}\nprint('done')"
@@ -199,9 +205,9 @@ def test_a_busy_wait_lets_time_pass(start, poll):
     ("code", "reason"),
     [
         ("import ctypes; ctypes.CDLL(None).syscall(202, 0, 12)", "calls futex with a requeue"),
-        pytest.param("while True: pass", "computes without ever waiting", marks=pytest.mark.long),
-        pytest.param("while True: os.urandom(1)", "without ever waiting", marks=pytest.mark.long),
-        pytest.param("os.write(os.pipe()[1], bytes(99_999))", "waits in write,", marks=pytest.mark.long),
+        pytest.param("while True: pass", "computes without ever waiting", marks=pytest.mark.slow),
+        pytest.param("while True: os.urandom(1)", "without ever waiting", marks=pytest.mark.slow),
+        pytest.param("os.write(os.pipe()[1], bytes(99_999))", "waits in write,", marks=pytest.mark.slow),
     ],
 )
 def test_what_cannot_be_stepped_is_named(start, code, reason):
@@ -210,13 +216,14 @@ def test_what_cannot_be_stepped_is_named(start, code, reason):
     assert reason in text
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_endless_output_is_handed_over_before_it_is_named(start):
     program = start("while True: print('x' * 100_000)")
     assert len(program.step()[2]) > 64 << 20
     assert program.step()[1:] == (CANNOT_STEP, "it prints more than 64 MiB without waiting")
 
 
+@pytest.mark.costly
 def test_a_refused_facility_is_named_and_is_no_exit_of_the_program(start):
     no_leak_check = ["env", "ASAN_OPTIONS=detect_leaks=0"]  # it needs ptrace
     for call, name in {PTRACE: "ptrace", PRCTL: "seccomp", PROCESS_VM_READV: "access to a child's memory"}.items():

@@ -13,9 +13,10 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.workloads import WORKLOADS
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("workload", "ways"),
     [
@@ -33,23 +34,24 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
     assert done.verdicts[CHECKS.get(workload, "kafka")].checked > 100
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("workload", "ways", "words"),
     [
         ("lin-kv", "forget", r"^key \d+: operation \d+ \(read .* returned nothing"),
-        pytest.param("lin-kv", "blind-cas", "cas", marks=pytest.mark.long),
-        pytest.param("txn-list-append", "forget", "violates", marks=pytest.mark.long),
+        pytest.param("lin-kv", "blind-cas", "cas", marks=pytest.mark.slow),
+        pytest.param("txn-list-append", "forget", "violates", marks=pytest.mark.slow),
         ("lin-kv", "abort", r"\(read at n0, .* n0 answered the \w+ of .* s with error 11 .* must have no effect"),
         ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote.* error 14 .* no effect"),
         ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote; .* must be read as null"),
-        pytest.param("txn-rw-register", "buffered", r"after it had written", marks=pytest.mark.long),
+        pytest.param("txn-rw-register", "buffered", r"after it had written", marks=pytest.mark.slow),
         ("kafka-log", "reuse", r"acknowledged at offset \d+ of key \d+, but a read returned record \d+ there"),
-        pytest.param("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets", marks=pytest.mark.long),
+        pytest.param("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets", marks=pytest.mark.slow),
         ("kafka-log", "hole", r"lost: record \d+ was acknowledged at offset 2 of key"),
-        pytest.param("kafka-log", "exclusive", r"read past that offset without it", marks=pytest.mark.long),
+        pytest.param("kafka-log", "exclusive", r"read past that offset without it", marks=pytest.mark.slow),
         ("kafka-log", "from-zero", r"returned offset 0 of key \d+ but requested offsets from"),
-        pytest.param("kafka-log", "backwards", r"reordered: record \d+ is at offset", marks=pytest.mark.long),
-        pytest.param("kafka-log", "abort", r"G1a: .* whose write had failed", marks=pytest.mark.long),
+        pytest.param("kafka-log", "backwards", r"reordered: record \d+ is at offset", marks=pytest.mark.slow),
+        pytest.param("kafka-log", "abort", r"G1a: .* whose write had failed", marks=pytest.mark.slow),
         ("kafka-log", "tail", r"unseen: .* no poll returned it, not even .* at n0\) from offset \d+, 1\d\.\d s later"),
         ("kafka-log", "list-ends", r"so a consumer would skip the record at offset"),
     ],
@@ -82,7 +84,7 @@ def test_a_store_that_never_converges_is_read_committed_and_no_more(tmp_path):
     assert done.verdicts["rw-register"].evidence["consistency"] == "strong-snapshot-isolation"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_intermediate_write_is_read_uncommitted(tmp_path):
     done = run("txn-rw-register", "gossip first-write", tmp_path, nodes=2, check=["read-uncommitted", "read-committed"])
     assert list(reasons(done)) == ["read-committed"]
@@ -107,6 +109,7 @@ def test_dirty_writes_excuse_only_a_write_of_another_transaction(model, write, o
     assert is_valid(lacking, as_maelstrom=True) is False
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("level", ["read-uncommitted", "read-committed"])
 def test_the_short_check_of_a_weak_level_agrees_with_the_whole_one(level):
     rng, verdicts = random.Random(1), Counter()

@@ -9,6 +9,7 @@ from splitbrain.actors.programs.storms import BURST, OutputLimit, StormDetector
 from splitbrain.actors.settings import MS
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("interval_ns", [0, 20 * MS])
 def test_large_lines_are_not_kept(interval_ns):
     detector = StormDetector()

@@ -20,6 +20,8 @@ from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.trial import Trial
 from splitbrain.experiments.tools.search.counterexample.shrink import shrink
 
+pytestmark = pytest.mark.costly
+
 
 @needs_stepper
 def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
@@ -160,7 +162,7 @@ def test_8_real_time_reports_the_lag_of_the_loop(tmp_path):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_9_a_message_storm_is_stopped_and_explained(tmp_path):
     done = moody.run(tmp_path, "storm", cluster={"nodes": 3}, duration="1h")
     verdict = done.verdicts["servers-up"]
@@ -170,7 +172,7 @@ def test_9_a_message_storm_is_stopped_and_explained(tmp_path):
 
 
 @needs_stepper
-@pytest.mark.long
+@pytest.mark.slow
 def test_9_retries_that_a_pause_has_held_back_are_no_storm(tmp_path):
     pause = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "6s"}]
     done = moody.run(tmp_path, "retries", chaos=pause, duration="6500ms")

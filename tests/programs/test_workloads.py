@@ -10,10 +10,11 @@ from support.workload_runs import CHECKS, run
 import splitbrain
 from splitbrain.experiments.measure.recording.programs import server_names
 
-pytestmark = needs_stepper
+pytestmark = [pytest.mark.costly, needs_stepper]
 TIME = r"at \d+\.\d{3} s"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("workload", ["echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter"])
 def test_a_right_program_passes(workload, tmp_path):
     done = run(workload, "none", tmp_path)
@@ -26,6 +27,7 @@ def test_a_right_program_passes(workload, tmp_path):
     assert done.metrics.get("stable_latency_max_ms") == (0 if workload in ("broadcast", "g-set") else None)
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("workload", "mistake", "reason"),
     [

@@ -11,7 +11,7 @@ from splitbrain.experiments.define.revision import REVISION
 
 RECORDED = json.loads(lzma.decompress((LAST / "behaviour.json.xz").read_bytes()))
 SUBCLASSES = ("subclass-raft", "subclass-dynamo")
-MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": pytest.mark.long}
+MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": pytest.mark.costly}
 NOT_OK = {"exit 0", ".runs[].expect[].holds is a boolean"}
 BROKEN = {"files": dict.fromkeys(("run final.yaml", "check @last", "run final.yaml --seed 2"), NOT_OK)}
 """By scenario and step, the facts that the changelog withdraws: a limit on a register's lost writes is unknown."""
@@ -58,6 +58,7 @@ def withdrawn_keys(name, step, facts, today):
     return {fact for fact in facts if any(re.match(pattern, fact) for pattern in patterns)}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", CASES)
 def test_exit_codes_and_keys_stay(name, tmp_path):
     """Values follow from the runs, so they are compared only while the revision is that of the release."""
@@ -74,6 +75,7 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
         assert_none_lost(values, RAISE_REVISION)
 
 
+@pytest.mark.costly
 def test_overrides_are_still_called(tmp_path):
     """A new revision changes the runs. So a method that the release called with every seed must be called with some."""
     always, called = set(), set()

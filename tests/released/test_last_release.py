@@ -21,6 +21,7 @@ def assert_same_runs(today):
     assert_none_lost({step: set(RECORDED["facts"][step]) - facts for step, facts in today.items()}, RAISE_REVISION)
 
 
+@pytest.mark.costly
 def test_each_file_starts_and_only_a_new_revision_changes_its_runs(tmp_path):
     today = previewed(PREVIEWS, tmp_path)
     assert [step for step, facts in today.items() if not facts] == [], "see standard error"
@@ -35,6 +36,7 @@ def test_the_whole_catalogue_is_recorded():
     assert sum(fact.startswith("digest = ") for step in PREVIEWS for fact in RECORDED["facts"][step]) > 100
 
 
+@pytest.mark.costly
 @pytest.mark.skipif(REVISION != LAST_REVISION, reason="the recorded digests are those of another revision")
 def test_a_heal_that_is_a_millisecond_late_moves_the_digest(tmp_path):
     edited = RECORDED["files"][FIRST].replace("leader}, for: 5s", "leader}, for: 5001ms")

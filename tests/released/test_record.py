@@ -4,9 +4,11 @@ import re
 import subprocess
 import sys
 
+import pytest
 from support.releases import RELEASED
 
 
+@pytest.mark.costly
 def test_a_method_is_overridden_only_if_the_reference_lists_it():
     words = [sys.executable, "-c", "import record; print(record.subclasses())"]
     source = subprocess.check_output(words, cwd=RELEASED, text=True)

@@ -144,6 +144,7 @@ def command(*words, store, codes=(0,)):
     return said
 
 
+@pytest.mark.costly
 def test_each_group_opens_with_what_its_release_read(store, request):
     expected = json.loads(request.node.callspec.params["store"].with_suffix(".json").read_text())
     groups = {}
@@ -165,6 +166,7 @@ def test_d2d33dd_has_a_stored_run_of_each_of_its_systems():
     assert len({part.system.name for plan in plans for part in plan.parts} & set(SYSTEMS)) == 46
 
 
+@pytest.mark.sampled(every=20)
 @pytest.mark.parametrize(("folder", "expected"), EXPECTED)
 def test_a_run_is_read_whole(folder, expected, tmp_path):
     run = copy_of_run(folder, tmp_path)
@@ -201,6 +203,7 @@ def test_the_corrected_metrics_of_a_run_are_those_of_its_history(folder, tmp_pat
         assert metrics["availability"] == pytest.approx(answered / (answered + failed))
 
 
+@pytest.mark.sampled(every=43)
 @pytest.mark.parametrize(("folder", "expected"), EXPECTED)
 def test_a_run_is_judged_again(folder, expected):
     """By today's checkers, from what was recorded then."""
@@ -215,6 +218,7 @@ def test_a_run_is_judged_again(folder, expected):
     ]
 
 
+@pytest.mark.sampled(every=51)
 @pytest.mark.parametrize("plan", cases(SIMULATED))
 def test_a_plan_runs_again_and_says_if_it_differs(plan, tmp_path):
     before = splitbrain.load_run(plan.parent)
@@ -237,7 +241,7 @@ def test_a_plan_runs_again_and_says_if_it_differs(plan, tmp_path):
         assert results_of(before) <= results_of(run)
 
 
-@pytest.mark.long
+@pytest.mark.costly
 @pytest.mark.ray
 @needs("redis-server")
 def test_a_plan_of_a_real_server_runs_again(tmp_path):
@@ -246,6 +250,7 @@ def test_a_plan_of_a_real_server_runs_again(tmp_path):
     assert said.code == 0, said
 
 
+@pytest.mark.costly
 def test_every_command_that_reads_a_store_reads_this_one(store, tmp_path):
     runs = sorted(path.name for path in store.glob("2*"))
     assert len(command("list", "--json", store=store).document["runs"]) == len(runs)
@@ -259,6 +264,7 @@ def test_every_command_that_reads_a_store_reads_this_one(store, tmp_path):
     command("trace", traced, "--out", tmp_path / "trace.json", store=store)
 
 
+@pytest.mark.sampled(every=11)
 @pytest.mark.parametrize("file", cases(FINDINGS))
 def test_a_counterexample_fails_in_the_same_way_or_is_not_called_fixed(file, tmp_path):
     text = file.read_text()
@@ -284,6 +290,7 @@ def test_a_play_that_was_saved_as_a_plan_runs_again(tmp_path):
     assert says(MAY_DIFFER, run)
 
 
+@pytest.mark.costly
 def test_a_counterexample_beside_a_test_does_not_pass_silently(tmp_path):
     folder = shutil.copytree(HERE / "3bfab59/programs/payments", tmp_path / "payments")
     (saved,) = folder.glob("counterexamples/**/*.yaml")
@@ -294,6 +301,7 @@ def test_a_counterexample_beside_a_test_does_not_pass_silently(tmp_path):
     assert saved.read_text() == before
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [store for store in STORES if any(store.glob("*-ray-*"))], indirect=True, ids=release)
 def test_a_flight_is_replayed(store):
     for flight in store.glob("*-ray-*"):
@@ -302,6 +310,7 @@ def test_a_flight_is_replayed(store):
         assert says(DIFFERS, replayed) == (not replayed["same"])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("script", sorted(LAST.glob("programs/**/from_python.py")), ids=lambda path: path.parent.name)
 def test_programs_of_the_last_release_run(script, tmp_path):
     """Its documents' examples: from Python, and systems, services, faults and mutants of one's own."""
@@ -324,6 +333,7 @@ def test_programs_of_the_last_release_run(script, tmp_path):
         command("run", ROOT / "experiments/catalog/leader-election.yaml", "--set", mutant, store=tmp_path, codes=(0, 1))
 
 
+@pytest.mark.costly
 def test_a_run_and_its_repetition_by_today_have_the_same_figures(store):
     """What a metric means may have changed since; the same operations give the same values all the same."""
     run = next(path for path in sorted(store.glob("2*")) if any(name in path.name for name in UNCHANGED))
@@ -335,6 +345,7 @@ def test_a_run_and_its_repetition_by_today_have_the_same_figures(store):
     assert {row["word"] for row in told["metrics"] if row["shown"]} == {"identical"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [HERE / "4e8ac39/store"], indirect=True, ids=release)
 def test_a_group_with_variants_and_seeds_is_shown_and_compared(store, tmp_path):
     runs = [splitbrain.load_run(folder).stored for folder in store.glob("*-released-users-*")]
@@ -346,6 +357,7 @@ def test_a_group_with_variants_and_seeds_is_shown_and_compared(store, tmp_path):
     assert {run for side in sides for run in side["runs"]} == {run.origin.run for run in runs}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [HERE / name / "store" for name in WITHOUT_SERVERS], indirect=True, ids=release)
 def test_old_histories_have_no_servers_also_beside_new_ones(store):
     def runs_with_servers():
@@ -358,6 +370,7 @@ def test_old_histories_have_no_servers_also_beside_new_ones(store):
     assert runs_with_servers() == "1"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [HERE / "8cb6d9d/store"], indirect=True, ids=release)
 def test_a_group_with_scenarios_is_shown_as_its_table(store):
     table = command("show", "released-failover", store=store).out
@@ -365,6 +378,7 @@ def test_a_group_with_scenarios_is_shown_as_its_table(store):
     command("show", "released-failover", "--variant", "raft", "--scenario", "down", store=store)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [HERE / "90b72ae/store"], indirect=True, ids=release)
 @pytest.mark.parametrize(("group", "runs"), [("released-harms", 6), ("s06b1a85c", 4)], ids=["scenarios", "sweep"])
 def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
@@ -373,6 +387,7 @@ def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
     command("report", group, "--out", tmp_path / "page.html", store=store)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("run_id", "kind", "text"),
     [
@@ -389,6 +404,7 @@ def test_a_run_keeps_the_worst_harm_that_its_release_showed(run_id, kind, text, 
     assert (stored["kind"], worst.kind, worst.text) == (kind, kind, text)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("store", [HERE / "ef2f991/store"], indirect=True, ids=release)
 @pytest.mark.parametrize(
     ("name", "group", "runs"),

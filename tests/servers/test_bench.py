@@ -4,7 +4,7 @@ import pytest
 from support.command import ended, start
 from support.real_servers import needs
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs("etcd", "postgres", "redis", "virtual-servers")]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs("etcd", "postgres", "redis", "virtual-servers")]
 
 
 def test_each_load_is_measured_on_both_networks(tmp_path):

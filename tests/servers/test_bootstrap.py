@@ -34,7 +34,7 @@ def test_it_is_repeated_until_it_succeeds_or_its_time_is_over(statuses, error):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @needs()
 def test_it_runs_after_all_answer_and_before_they_are_ready(tmp_path):
     """The run in which it fails keeps its folders, and the other does not."""

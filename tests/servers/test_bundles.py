@@ -45,6 +45,7 @@ def resolved_by_linux(root, path, *, follows_last):
     return target.removeprefix(root) or "/"
 
 
+@pytest.mark.costly
 @given(links, paths, st.booleans())
 def test_a_path_resolves_as_for_a_process_with_that_root(links, path, follows_last):
     with tempfile.TemporaryDirectory() as folder:
@@ -95,6 +96,7 @@ def test_the_error_for_a_name_or_an_archive_has_the_commands_that_make_the_bundl
     )
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("bundle", "settings", "words"),
     [

@@ -15,7 +15,7 @@ from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.measure.recording.shell_runs import shell_runs
 from splitbrain.experiments.results.judge.schedule import schedule_verdict
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 SERVER = """
 import socket

@@ -25,7 +25,7 @@ from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.processes.resets import Resetter
 from splitbrain.cluster.ray_fabric.payload import pack
 
-pytestmark = needs()
+pytestmark = [pytest.mark.costly, needs()]
 
 DAY_S = 86_400
 SYNC_CALLS = """\
@@ -113,7 +113,7 @@ def test_after_a_crash_a_file_with_the_servers_id_names_no_process_or_thread(nod
     assert node.read("result") == "free\n"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_pause_holds_commands_that_have_yet_to_start_and_a_crash_ends_them(node):
     container = node.start("touch served; sleep 600", setup="sleep 0.2", version="sleep 0.2")
     container.signal(signal.SIGSTOP)
@@ -162,6 +162,7 @@ def test_the_preflight_names_the_remedy_only_for_the_faults_of_the_run(monkeypat
     assert "use Linux 999.0 or later" in problems("failed_fsync")[0]
 
 
+@pytest.mark.sampled(every=2)
 @needs_libfaketime
 @pytest.mark.parametrize(
     ("command", "reason"),
@@ -180,7 +181,7 @@ def test_a_process_that_keeps_the_true_time_is_found(node, command, reason):
         until(lambda: reason in (wall_clock.why_unreached(container.pid) or ""))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @needs_libfaketime
 @pytest.mark.parametrize(
     ("kind", "settings", "serve", "query"),

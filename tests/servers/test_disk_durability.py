@@ -43,6 +43,7 @@ OFFSETS = st.integers(0, 3 * BLOCK_BYTES)
 WRITES = st.tuples(OFFSETS, st.sampled_from([1, 100, BLOCK_BYTES + 1]), st.sampled_from([b"a", b"b"]))
 
 
+@pytest.mark.costly
 @given(st.lists(WRITES | st.sampled_from(["sync", "fail"]), max_size=12))
 def test_a_sync_writes_only_the_dirty_pages_and_a_failed_one_cleans_them(steps):
     cache, platter, dirty, changed = bytearray(), bytearray(), set(), range(0)
@@ -83,6 +84,7 @@ NAMES = st.sampled_from(["a", "b", "c"])
 IN_ONE_FOLDER = st.tuples(st.sampled_from(["create", "rename", "link", "unlink", "sync"]), NAMES, NAMES)
 
 
+@pytest.mark.costly
 @given(st.lists(IN_ONE_FOLDER, max_size=12), st.sampled_from([COUNTED, UNDONE]))
 @example([("unlink", "a", "a"), ("create", "a", "a")], COUNTED)
 def test_a_folder_returns_to_its_last_sync_or_its_changes_are_counted(steps, mode):
@@ -107,6 +109,7 @@ def test_a_folder_returns_to_its_last_sync_or_its_changes_are_counted(steps, mod
 MOVES = st.tuples(st.sampled_from(["rename", "rename", "mkdir", "rmdir", "sync"]), *2 * [st.integers(0, 99)])
 
 
+@pytest.mark.costly
 @given(st.lists(MOVES, max_size=14), st.none() | st.integers(0, 99))
 def test_no_renames_and_syncs_leave_a_file_without_a_name_or_with_two(steps, seed):
     files = ["d/e/x", "d/y", "f/z"]

@@ -30,6 +30,7 @@ def synced(file, content):
     return file
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(5))
 def test_a_file_returns_to_its_last_sync_after_any_writes_and_truncations(folder, seed):
     rng, disk, path, durable = Random(seed), Disk(folder), folder / "file", b""
@@ -50,6 +51,7 @@ def test_a_file_returns_to_its_last_sync_after_any_writes_and_truncations(folder
                     assert path.read_bytes() == durable
 
 
+@pytest.mark.costly
 def test_a_part_is_torn_at_blocks_and_appended_data_has_no_gap(folder):
     old, new = b"o" * BLOCK_BYTES, b"n" * BLOCK_BYTES
     seen = set()

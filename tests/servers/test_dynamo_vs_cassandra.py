@@ -12,6 +12,7 @@ KNOWN = {  # the manual explains each
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("level", LEVELS)
 def test_the_model_differs_from_cassandra_only_where_the_manual_says(tmp_path, level):
     model, measured = outcomes_of("model", level, tmp_path), read_measured()
@@ -21,7 +22,7 @@ def test_the_model_differs_from_cassandra_only_where_the_manual_says(tmp_path, l
     }
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(0)
 @skip_without("virtual-servers", "java", "cassandra")
 @pytest.mark.parametrize("case", read_measured())

@@ -22,7 +22,7 @@ def test_only_a_server_of_the_user_inherits_them(system, monkeypatch):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("system", [pytest.param(system, marks=needs(system)) for system in HARMFUL])
 def test_the_server_answers_in_spite_of_them(system, tmp_path):
     rest = "workload: {register: {clients: 2, rate: 10/s, timeout: 5s}}\nduration: 3s\ncheck: [linearizable]"

@@ -9,7 +9,7 @@ import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.experiments.measure.recording import of_kinds
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs("etcd")]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs("etcd")]
 
 FILE = """\
 name: members

@@ -3,6 +3,7 @@
 import os
 import pickle
 
+import pytest
 from support.real_servers import HOSTS, needs
 from support.waiting import until
 
@@ -16,6 +17,7 @@ from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.user_payload import Payload
 
 
+@pytest.mark.costly
 @needs()
 def test_a_process_is_exiting_before_and_after_its_parent_reaps_it(tmp_path):
     spec = ContainerSpec(

@@ -57,6 +57,7 @@ def kill(at_ms, **during):
     return {"at": f"{at_ms}ms", "during": during, "kill": N1, "for": "50ms"}
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_kill_leaves_the_effects_of_exactly_the_calls_before_it():
     steps = [kill(500 * number, call=call) for number, call in enumerate(LEFT, 1)]
@@ -64,6 +65,7 @@ def test_a_kill_leaves_the_effects_of_exactly_the_calls_before_it():
     assert [" ".join(line.words[1:]) for line in run.logged("n1", "found", 0.5)] == list(LEFT.values())
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_call_is_chosen_by_file_count_and_previous_call_and_the_story_names_it():
     step = kill(0, call="unlink", file="s*d", after={"call": "truncate"}, count=3)
@@ -72,6 +74,7 @@ def test_a_call_is_chosen_by_file_count_and_previous_call_and_the_story_names_it
     assert first.time_ns / 1e9 == pytest.approx(witness(**keys()).logged("n1", "saved", 0)[2].time_s, abs=0.002)
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_pause_stops_all_processes_and_the_call_then_succeeds():
     run = witness(**keys({"at": "200ms", "during": {"call": "rename"}, "pause": N1, "for": "400ms"}))
@@ -83,6 +86,7 @@ def test_a_pause_stops_all_processes_and_the_call_then_succeeds():
     assert not run.logged("n1", "ENOENT")
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_one_call_fails_and_a_server_that_exits_then_is_restarted():
     steps = (
@@ -94,6 +98,7 @@ def test_one_call_fails_and_a_server_that_exits_then_is_restarted():
     assert words == ["ENOSPC", "EROFS", "found"]
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_server_that_was_paused_at_its_failed_call_may_still_exit():
     at_call = {"at": "200ms", "during": {"call": "write", "file": "/run/node/*.tmp"}}
@@ -101,6 +106,7 @@ def test_a_server_that_was_paused_at_its_failed_call_may_still_exit():
     assert len(witness(**keys(*steps, duration="7s")).logged("n1", "found", 6)) == 1
 
 
+@pytest.mark.slow
 @needs_stepper
 @pytest.mark.parametrize(("exits_after_s", "restart_s"), [(0, 0.8), (1, 1.2)])
 def test_a_server_that_exits_on_a_full_disk_restarts_when_there_is_space(exits_after_s, restart_s):
@@ -111,6 +117,7 @@ def test_a_server_that_exits_on_a_full_disk_restarts_when_there_is_space(exits_a
     assert not any(isinstance(seen.event, ProcessExited) for seen in run.recording.events)
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_full_disk_excuses_no_exit_of_a_server_that_did_not_write():
     system = server(run=f"(sleep 0.7; kill $(cat /run/pid-*)) & {SERVE}")
@@ -118,6 +125,7 @@ def test_a_full_disk_excuses_no_exit_of_a_server_that_did_not_write():
     assert any(isinstance(seen.event, ProcessExited) for seen in run.recording.events)
 
 
+@pytest.mark.costly
 @needs_stepper
 def test_time_passes_while_a_server_retries_a_write_to_a_full_disk():
     system = server(run=f"(sleep 0.3; until echo x >>log; do :; done 2>/dev/null; echo written) & {SERVE}")
@@ -126,6 +134,7 @@ def test_time_passes_while_a_server_retries_a_write_to_a_full_disk():
     assert line.time_s == pytest.approx(0.6, abs=0.01)
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_the_step_after_a_kill_hits_the_recovery_of_its_server():
     stop = {"kill": N1, "for": "50ms"}
@@ -134,6 +143,7 @@ def test_the_step_after_a_kill_hits_the_recovery_of_its_server():
     assert (len(run.recording.faults), list(run.recording.skipped)) == (2, [])
 
 
+@pytest.mark.slow
 @needs_stepper
 @pytest.mark.parametrize(("count", "answered"), [(1, 0), (3, 2)])
 def test_what_was_sent_before_a_loss_of_power_arrives(count, answered):
@@ -142,6 +152,7 @@ def test_what_was_sent_before_a_loss_of_power_arrives(count, answered):
     assert sum(operation.server is not None and operation.error is None for operation in history) == answered
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_call_that_never_comes_is_an_error_and_changes_nothing():
     run = witness(**keys(kill(0, call="rename", file="other"), kill(0, call="rename", count=9, within="200ms")))
@@ -149,6 +160,7 @@ def test_a_call_that_never_comes_is_an_error_and_changes_nothing():
     assert run.lines == witness(**keys()).lines
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_step_may_wait_at_the_end_only_if_it_has_been_injected_before():
     never = {"at": "0s", "sequence": [{"during": {"call": "rename", "file": "other"}, "kill": N1}]}
@@ -157,6 +169,7 @@ def test_a_step_may_wait_at_the_end_only_if_it_has_been_injected_before():
     assert {one.fault: one.error for one in skipped} == {"kill": True, "pause": False}
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_trial_has_its_failpoints():
     failpoints = try_document(experiment(**keys(kill(500, call="mkdir")))).failpoints
@@ -166,6 +179,7 @@ def test_a_trial_has_its_failpoints():
     assert any(failpoint.is_recovering and failpoint.previous is None for failpoint in failpoints)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("system", "step", "message"),
     [

@@ -7,7 +7,7 @@ import splitbrain
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import DiskFailed
 
-pytestmark = [pytest.mark.ray, pytest.mark.long]
+pytestmark = [pytest.mark.ray, pytest.mark.slow]
 
 
 def run_of(folder, system, chaos, **keys):

@@ -9,7 +9,7 @@ from support.requirements import skip_without
 
 import splitbrain
 
-pytestmark = [pytest.mark.long, skip_without("virtual-servers", "etcd")]
+pytestmark = [pytest.mark.slow, skip_without("virtual-servers", "etcd")]
 
 SEEDS = 15  # election timeouts are random: one fault's outage ranges from 0.9 to 2.7 s
 

@@ -42,6 +42,7 @@ def test_the_new_file_is_valid_without_warnings_and_is_planned_on_ray(mine):
     assert [plan["fabric"] for plan in document["plans"]] == ["ray"]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new", "says"),
     [
@@ -64,6 +65,7 @@ def test_a_mistake_in_the_file_is_named_with_its_place(mine, old, new, says):
     assert says in refused(splitbrain("validate", mine))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("old", "new", "says"),
     [

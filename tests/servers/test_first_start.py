@@ -59,6 +59,7 @@ def after_loss(boot, run, seed=None, **keys):
         return {name: (folder / name).read_bytes() for name in os.listdir(folder)}, named
 
 
+@pytest.mark.costly
 @given(boot=ACTIONS, run=ACTIONS, dirsync=st.booleans())
 @example(boot=[("append", "a")], run=[("sync", "a"), ("append", "a"), ("append", "b")], dirsync=True)
 @example(boot=[("append", "a"), ("sync", "a"), ("append", "b")], run=[], dirsync=True)
@@ -82,6 +83,7 @@ def test_a_partial_loss_counts_only_if_it_reaches_the_first_bytes():
     assert {(len(files["a"]) < 6000, bool(named)) for files, named in losses} == {(True, True), (False, False)}
 
 
+@pytest.mark.slow
 @needs("virtual-servers")
 def test_the_file_at_which_the_server_fails_is_named_first(tmp_path):
     first_start = "for name in a b c d e f g h i j k meta.json; do echo 1 >$name; done"
@@ -92,9 +94,10 @@ def test_the_file_at_which_the_server_fails_is_named_first(tmp_path):
     assert "n1 had not synced meta.json, a, b, c, d, e, f, g, h, i and 2 more;" in screen
 
 
+@pytest.mark.slow
 @needs("virtual-servers")
 @pytest.mark.parametrize(
-    "clock", ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
+    "clock", ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
 )
 def test_the_cell_of_the_loss_of_power_says_so(tmp_path, clock):
     """Only n2 leaves its key unsynced, and its second loss of power finds nothing of the first start."""

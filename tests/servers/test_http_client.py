@@ -90,6 +90,7 @@ def call(server, function, key, value, reply):
     return request, report.value if isinstance(getattr(report, "value", None), HttpResult) else report
 
 
+@pytest.mark.costly
 @given(key=st.text(), value=st.text() | st.integers())
 @example(key='../{value}?a=b&c#"\\%2F+ \r\nX: y', value="{key}")
 def test_the_server_receives_one_request_with_the_exact_text(server, key, value):
@@ -134,6 +135,7 @@ CHUNKS = b"3\r\n1\n\n\r\n1\r\n2\r\n0\r\n\r\n"
 ODD_HEADERS = (b"X Y: z", b"X-Y : z", b"X(Y): \xff", b"X: a\r\n Content-Length: 1", b"Content-Length : 4")
 
 
+@pytest.mark.slow
 @skip_without("curl")
 @pytest.mark.parametrize(
     ("framing", "body"),
@@ -239,6 +241,7 @@ def connection_with(server, **keys):
     return LocalConnection("", RealSettings(client=server.settings.client | keys), 30)
 
 
+@pytest.mark.costly
 @skip_without("linux")  # where all of 127.0.0.0/8 is loopback
 @given(
     scheme=st.sampled_from(["http://", "HTTP://", "//", "https://", "/", "http://["]),

@@ -71,6 +71,7 @@ def by_curl(server, replies, *options):
     return server.received
 
 
+@pytest.mark.costly
 @skip_without("curl")
 @pytest.mark.parametrize("location", LOCATIONS)
 def test_a_location_leads_where_curl_goes(server, location):
@@ -158,6 +159,7 @@ def routed(folder, routes, function, workload, **keys):
     return {(operation.outcome, operation.error) for operation in ended}, starts / len(run.recording.history)
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 def test_a_write_may_come_back_to_a_server_with_another_path(tmp_path):
     routes = {
@@ -170,6 +172,7 @@ def test_a_write_may_come_back_to_a_server_with_another_path(tmp_path):
     assert routed(tmp_path, routes, "write", "register") == ({("ok", None)}, 1)
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 @pytest.mark.parametrize(("function", "workload"), [("read", "register"), ("dequeue", "queue")])
 @pytest.mark.parametrize("is_refused", [False, True], ids=["loop", "refused"])

@@ -15,7 +15,7 @@ from splitbrain.actors.real.http_requests import functions_in
 FOLLOW = {"follow_redirects": True}
 ROLE = {"request": "GET /status", "result": "raft.leads", "leader": True, "term": "raft.term"}
 KILL = {"at": "1s", "for": "300ms", "kill": {"nodes": "leader"}}
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
+CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
 with_servers = needs("virtual-servers")
 
 
@@ -43,6 +43,7 @@ def run(folder, client, **keys):
     return said.code, " ".join(said.out.split()), errors
 
 
+@pytest.mark.slow
 @with_servers
 @pytest.mark.parametrize(("status", "location"), [(307, "http://{FIRST}:8000/"), (308, "//N1:8000/elsewhere")])
 def test_a_redirect_to_another_server_is_followed_also_by_final_reads(tmp_path, status, location):
@@ -50,6 +51,7 @@ def test_a_redirect_to_another_server_is_followed_also_by_final_reads(tmp_path, 
     assert (code, errors, "not followed" in screen) == (0, {None}, False), screen
 
 
+@pytest.mark.slow
 @with_servers
 @pytest.mark.parametrize("location", ["http://n1:8001/", "http://localhost:8000/", "http://{NAME}:8000/"])
 def test_any_other_redirect_ends_its_operation(tmp_path, location):
@@ -58,6 +60,7 @@ def test_any_other_redirect_ends_its_operation(tmp_path, location):
     assert "`follow_redirects` leads only to" in screen
 
 
+@pytest.mark.slow
 @with_servers
 def test_a_loop_pauses_until_the_timeout(tmp_path):
     load = {"mix": {"read": "100%"}, "rate": "20/s", "timeout": "100ms", "retry_pause": "200ms"}
@@ -65,6 +68,7 @@ def test_a_loop_pauses_until_the_timeout(tmp_path):
     assert errors == {None, "no-leader"}, screen
 
 
+@pytest.mark.slow
 @with_servers
 @pytest.mark.parametrize("clock", CLOCKS)
 def test_a_fault_hits_the_server_that_reports_leading(tmp_path, clock):
@@ -72,6 +76,7 @@ def test_a_fault_hits_the_server_that_reports_leading(tmp_path, clock):
     assert (code, "failed: HTTP 307" in errors, "n1 killed" in screen) == (0, False, True), screen
 
 
+@pytest.mark.slow
 @with_servers
 @pytest.mark.parametrize(
     ("client", "step", "remedy"),
@@ -89,6 +94,7 @@ def test_a_run_names_the_keys_that_it_lacks(tmp_path, client, step, remedy):
     assert "allow_empty" not in screen
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("client", "error"),
     [
@@ -134,6 +140,7 @@ def run_sealed(folder, clock, bootstrap, ready_within="60s", **keys):
     return record
 
 
+@pytest.mark.slow
 @with_servers
 @skip_without("curl")
 @pytest.mark.parametrize("clock", CLOCKS)
@@ -145,6 +152,7 @@ def test_an_error_to_role_lets_bootstrap_run_and_ends_a_leader(tmp_path, clock):
     assert [(outage["kind"], outage["lasts_to_end"]) for outage in record["outages"]] == [("no_leader", True)]
 
 
+@pytest.mark.slow
 @with_servers
 def test_a_server_whose_role_never_succeeds_is_never_ready(tmp_path):
     verdict = run_sealed(tmp_path, "virtual", "echo done", ready_within="1s")["verdicts"]["servers-up"]

@@ -9,12 +9,12 @@ import yaml
 from support import web_server
 from support.real_servers import needs, run_unprivileged
 
-pytestmark = needs("virtual-servers")
+pytestmark = [pytest.mark.slow, needs("virtual-servers")]
 
 KILL = {"at": "1s", "kill": {"nodes": "n1"}, "for": "2s"}
 DEPLOY = {"at": "1s", "rolling_restart": {"nodes": "n1", "down": "500ms"}}
 OPEN, CLOSED = {"rate": "150/s"}, {"clients": 4}
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
+CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
 
 
 def run(folder, style, *, nodes, workload, chaos=(), duration="3s", **settings):

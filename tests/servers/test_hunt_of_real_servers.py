@@ -34,7 +34,7 @@ def test_drawn_faults_are_supported_and_last_a_second_or_more(tmp_path):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(900)
 @needs("etcd")
 def test_a_hunt_finds_stale_reads_and_counts_how_often_they_recur(tmp_path):
@@ -50,7 +50,7 @@ def test_a_hunt_finds_stale_reads_and_counts_how_often_they_recur(tmp_path):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @needs()
 def test_a_hunt_ends_at_once_if_the_servers_do_not_start(tmp_path):
     said = run_unprivileged("hunt", write_experiment(tmp_path, "echo no licence; exit 1"), folder=tmp_path)

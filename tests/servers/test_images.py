@@ -31,6 +31,8 @@ from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.cluster.user_payload import Payload
 
+pytestmark = pytest.mark.costly
+
 PROGRAMS = "cat", "chown", "chroot", "dd", "env", "find", "id", "mkdir", "setpriv", "sleep", "sync", "unshare"
 STAY = "exec sleep 1000"
 CLIENT = """\
@@ -124,6 +126,7 @@ on_both_clocks = pytest.mark.parametrize(
 )
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_the_server_gets_what_the_image_says_unless_the_experiment_gives_others(in_node, bundle, monkeypatch):
     monkeypatch.setenv("OF_THE_SHELL", "leaked")
@@ -140,6 +143,7 @@ def test_the_server_gets_what_the_image_says_unless_the_experiment_gives_others(
     assert not refused
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_setup_edits_the_copy_of_a_listed_folder(in_node, bundle):
     lines, _ = in_node(bundle, "cat /etc/store.conf", volumes=("/etc",), setup="echo edited >> etc/store.conf")
@@ -147,6 +151,7 @@ def test_setup_edits_the_copy_of_a_listed_folder(in_node, bundle):
     assert (bundle / "rootfs/etc/store.conf").read_text() == "packaged\n"
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_through_a_link_in_a_volume_setup_reaches_the_images_file_and_never_the_machines(in_node, bundle, tmp_path):
     root, of_machine = bundle / "rootfs", tmp_path / "machine.conf"
@@ -163,6 +168,7 @@ def test_through_a_link_in_a_volume_setup_reaches_the_images_file_and_never_the_
     assert of_machine.read_text() == "machine\n"
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_a_volume_that_is_a_link_out_of_the_node_ends_the_run(in_node, bundle):
     outside = bundle.with_name("outside")
@@ -172,6 +178,7 @@ def test_a_volume_that_is_a_link_out_of_the_node_ends_the_run(in_node, bundle):
     assert not list(outside.iterdir())
 
 
+@pytest.mark.slow
 @in_virtual_time
 def test_a_command_that_edits_the_hosts_reaches_the_running_server(bundle):
     step = {"at": "200ms", "for": "100ms", "command": {"nodes": "n1", "run": "echo added name >> /etc/hosts"}}
@@ -188,6 +195,7 @@ def generate_tree(root, rng):
     return folders
 
 
+@pytest.mark.sampled(every=12)
 @on_both_clocks
 @pytest.mark.parametrize("seed", range(6))
 def test_all_files_are_visible_and_only_those_in_volumes_can_change(in_node, bundle, seed):
@@ -209,6 +217,7 @@ def test_all_files_are_visible_and_only_those_in_volumes_can_change(in_node, bun
     assert fingerprint(bundle) == before
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 @pytest.mark.parametrize("is_there", [True, False])
 def test_an_empty_working_folder_is_a_volume(in_node, bundle, is_there):
@@ -223,6 +232,7 @@ def test_a_working_folder_with_files_stays_read_only(in_node, bundle):
     assert in_node(bundle, "mkdir own || true")[1] == {"/srv/own"}
 
 
+@pytest.mark.slow
 @in_virtual_time
 @pytest.mark.parametrize(("script", "has_hint"), [("test -w /etc", True), (": > /run/node/up; sleep 0.5", False)])
 def test_a_server_that_only_asks_whether_it_may_write_gets_a_hint_if_it_fails_to_start(bundle, script, has_hint):
@@ -231,18 +241,21 @@ def test_a_server_that_only_asks_whether_it_may_write_gets_a_hint_if_it_fails_to
     assert (said.code, "list the folder in `volumes`" in " ".join(said.out.split())) == (1, has_hint), said
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_a_refused_folder_is_named_too_but_no_cache(in_node, bundle):
     _, refused = in_node(bundle, "mkdir /logs /etc/__pycache__ /tmp/own /run/own /dev/shm/own || true")
     assert refused == {"/logs"}
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_an_entrypoint_may_switch_users(in_node, bundle):
     lines, _ = in_node(bundle, "chown -R 999:999 /data; setpriv --reuid 999 --regid 999 --clear-groups id -u")
     assert lines == ["65534"]
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_it_can_read_its_capabilities_as_older_versions_of_setpriv_do(in_node, bundle):
     lines, _ = in_node(bundle, "cat /proc/self/status")
@@ -250,6 +263,7 @@ def test_it_can_read_its_capabilities_as_older_versions_of_setpriv_do(in_node, b
     assert any(line.startswith("CapBnd: ") for line in lines)
 
 
+@pytest.mark.sampled(every=2)
 @on_both_clocks
 def test_the_server_has_no_capabilities(in_node, bundle):
     script = "for command in 'unshare --mount' 'unshare --net' 'chroot /'; do $command id 2>&1 || echo refused; done"
@@ -308,6 +322,7 @@ def test_in_real_time_a_loss_of_power_keeps_exactly_the_synced_files(bundle):
     assert {name: (folder / name).read_text().strip() for name in AFTER_POWER_LOSS} == AFTER_POWER_LOSS
 
 
+@pytest.mark.slow
 @in_virtual_time
 def test_in_virtual_time_a_loss_of_power_keeps_exactly_the_synced_files(bundle):
     show = f"for name in {' '.join(AFTER_POWER_LOSS)}; do echo file $name $(cat /$name); done"
@@ -316,6 +331,7 @@ def test_in_virtual_time_a_loss_of_power_keeps_exactly_the_synced_files(bundle):
     assert printed(run, "file") == [f"{name} {text}".strip() for name, text in AFTER_POWER_LOSS.items()]
 
 
+@pytest.mark.slow
 @in_virtual_time
 @pytest.mark.parametrize("volumes", [(), ("/etc",)])
 @pytest.mark.parametrize("setup", [None, "$IN_IMAGE cat /data/seed > data/copy"])
@@ -332,6 +348,7 @@ def test_a_wipe_brings_back_the_images_files_on_that_node_alone(bundle, volumes,
 APPENDS = "while sleep 0.1; do { echo line >> /var/db/log; } 2> /dev/null || echo failed; done"
 
 
+@pytest.mark.slow
 @in_virtual_time
 def test_a_full_disk_fails_its_writes(bundle):
     script = APPENDS.replace("echo line >>", "dd if=/dev/zero bs=8k count=1 status=none >>")
@@ -339,6 +356,7 @@ def test_a_full_disk_fails_its_writes(bundle):
     assert [round(line.time_s, 1) for line in run.logged("n1", "failed")] == [0.4, 0.5, 0.6]
 
 
+@pytest.mark.slow
 @in_virtual_time
 @pytest.mark.parametrize("file", ["log", "data/log", "/data/l*"])
 def test_a_failpoint_names_a_file_by_its_path_in_the_nodes_folder(bundle, file):
@@ -347,6 +365,7 @@ def test_a_failpoint_names_a_file_by_its_path_in_the_nodes_folder(bundle, file):
     assert " data/log" in reached.event.failpoint
 
 
+@pytest.mark.slow
 @in_virtual_time
 def test_a_command_on_a_node_that_is_down_may_replace_a_volume(bundle):
     replace = "rm -r data; mkdir data; $IN_IMAGE env > data/seed"
@@ -356,6 +375,7 @@ def test_a_command_on_a_node_that_is_down_may_replace_a_volume(bundle):
     assert ["KEPT=image"] in [line.words for line in run.lines]
 
 
+@pytest.mark.slow
 @in_virtual_time
 def test_a_seed_repeats_a_run_wherever_the_bundle_is(bundle, tmp_path):
     script = "find /data /tmp /run/store -printf '%p %i %D %T@\\n'; find / -maxdepth 0 -printf '%i %D %T@\\n'"

@@ -89,7 +89,7 @@ def test_the_nodes_folder_has_the_same_path_as_in_virtual_time(tmp_path):
     assert output_of("echo own > file; cat /run/node/file", tmp_path) == ["own"]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_temporary_files_survive_a_crash_but_no_wipe(tmp_path):
     path = f"/tmp/splitbrain-test-{secrets.token_hex(8)}"
     count = f"echo start >> {path}; wc -l < {path}"

@@ -7,7 +7,7 @@ from support.real_servers import needs
 
 import splitbrain
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(3600)]
 
 RANDOM_FAULTS = """\
 name: random-faults

@@ -81,6 +81,7 @@ def test_a_mistake_gets_one_error(key, text, system, error):
     assert error in problem.message
 
 
+@pytest.mark.costly
 @skip_without("virtual-servers")
 def test_a_step_whose_line_never_comes_is_named_as_untested():
     system = server(run=f"while sleep 0.2; do echo sent; done & {SERVE}")
@@ -90,7 +91,7 @@ def test_a_step_whose_line_never_comes_is_named_as_untested():
 
 
 @skip_without("virtual-servers")
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_a_fault_hits_the_server_that_logs_and_sometimes_changes_no_run(tmp_path):
     write_experiment(tmp_path)
@@ -104,7 +105,7 @@ def test_a_fault_hits_the_server_that_logs_and_sometimes_changes_no_run(tmp_path
 
 
 @needs()
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.ray
 @pytest.mark.timeout(300)
 def test_in_real_time_a_log_line_cuts_the_power_of_a_server_whose_start_is_on_disk(tmp_path):

@@ -10,7 +10,7 @@ from support.raft.etcd_cases import (
 )
 from support.requirements import skip_without
 
-pytestmark = [pytest.mark.long, skip_without("virtual-servers", "etcd")]
+pytestmark = [pytest.mark.slow, skip_without("virtual-servers", "etcd")]
 
 
 @pytest.mark.parametrize("case", CHANGES)

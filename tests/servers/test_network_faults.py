@@ -7,7 +7,7 @@ import pytest
 from support.observed_run import ObservedRun
 from support.real_servers import needs
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 N2 = {"nodes": "n2", "peers": "n1"}
 LINK_FAULTS = {

@@ -12,7 +12,7 @@ from support.real_servers import needs, start_unprivileged
 from support.shell_servers import SERVE, write_experiment
 from support.waiting import until
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900), needs()]
 
 SHARED = ("/tmp", "/var/tmp", "/run", "/dev/shm")
 UNTIDY = (

@@ -56,6 +56,7 @@ def named_by(command, folder, setup="", *, watches_names=True):
     return {os.path.relpath(report.path, folder) for report in reports if isinstance(report, ChangesOutside)}
 
 
+@pytest.mark.costly
 def test_each_change_outside_is_named_and_nothing_else(tmp_path):
     expected = {"new", "behind", "data/n1/hard", "folder", "removed", "moved", "of-setup/to"}
     assert named_by(HARMLESS + CHANGES, tmp_path, SETUP) == expected
@@ -73,12 +74,13 @@ signal.setitimer(signal.ITIMER_REAL, 0)
 """
 
 
+@pytest.mark.costly
 def test_without_a_fault_on_the_disk_no_signal_interrupts_a_rename(tmp_path):
     command = f"{sys.executable} -S -c '{RENAMES_UNDER_SIGNALS}'; echo > $OUT/new"
     assert named_by(command, tmp_path, watches_names=False) == {"new"}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(60)
 def test_run_lasts_until_the_machine_crashes(tmp_path):
     named_by("mkdir /run/lock/store", tmp_path)

@@ -50,7 +50,7 @@ def test_all_public_names_are_imported_without_the_extra():
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @needs("etcd")
 def test_a_paused_holder_loses_updates_unless_it_is_fenced(mine, tmp_path):
     said = run_unprivileged("run", mine, "--json", folder=tmp_path)

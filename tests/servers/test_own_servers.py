@@ -8,7 +8,7 @@ from support.real_servers import needs
 
 import splitbrain as library
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 APP = """\
 import base64, json, os, urllib.request

@@ -56,6 +56,7 @@ def seen_in_virtual_time(*chaos, **settings):
     return [line.words for line in run.logged("n2", "saw")]
 
 
+@pytest.mark.slow
 @virtual
 @pytest.mark.parametrize(
     ("chaos", "ending", "answer"),
@@ -67,6 +68,8 @@ def test_in_virtual_time(chaos, ending, answer):
     assert seen_in_virtual_time(*chaos) == seen_on_loopback(ending)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @virtual
 @pytest.mark.parametrize("fault", ["kill", "crash", "power_loss"])
 def test_a_server_that_restarts_during_its_pause_refuses_connections(fault):
@@ -75,11 +78,13 @@ def test_a_server_that_restarts_during_its_pause_refuses_connections(fault):
     assert ["connection", "refused", "n1"] in [line.words for line in run.lines if 1.3 < line.time_s < 3]
 
 
+@pytest.mark.costly
 @virtual
 def test_no_connection_opens_if_the_kernel_is_paused_too():
     assert seen_in_virtual_time(PAUSE, pause_spares_kernel=False)[0][2].startswith("TimeoutError")
 
 
+@pytest.mark.slow
 @virtual
 def test_a_paused_server_queues_one_connection_more_than_its_backlog():
     program = """
@@ -105,7 +110,7 @@ while True:
 
 @needs()
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("spares_kernel", [False, True])
 def test_in_real_time(tmp_path, spares_kernel):

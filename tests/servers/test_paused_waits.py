@@ -17,7 +17,7 @@ from support.shell_servers import write_experiment
 from support.waiting import until
 from support.witnessed_run import SERVE, server, witness
 
-pytestmark = skip_without("virtual-servers")
+pytestmark = [pytest.mark.slow, skip_without("virtual-servers")]
 
 PROBE = (
     "case $NAME in n1) job=wait;; *) job=send;; esac; echo $$ > group; "
@@ -92,7 +92,7 @@ def test_a_command_that_sends_the_signals_has_the_same_effect(on_linux):
 
 @needs()
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_in_real_time(on_linux, tmp_path):
     (tmp_path / "paused_waits.py").write_text(Path(paused_waits.__file__).read_text())

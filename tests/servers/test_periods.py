@@ -3,11 +3,12 @@
 import re
 import shutil
 
+import pytest
 import yaml
 from support import web_server
 from support.real_servers import needs, run_unprivileged
 
-pytestmark = needs("virtual-servers")
+pytestmark = [pytest.mark.slow, needs("virtual-servers")]
 
 SERVE = 'exec "$PYTHON" -S "$CLIENT_DIR/web_server.py"'
 

@@ -32,6 +32,7 @@ def test_in_real_time_the_file_and_the_quote_are_plain(tmp_path):
     assert (tmp_path / "n1.log").read_text() == "ERROR bad page\n"
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 def test_in_virtual_time_conditions_commands_and_exits_see_plain_lines():
     say = r"printf '\033[31mERROR\033[0m bad page\n'"

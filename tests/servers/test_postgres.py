@@ -44,6 +44,7 @@ check: [set, election-safety]
 """
 
 
+@pytest.mark.slow
 def test_a_synchronous_standby_takes_over_with_every_commit(tmp_path):
     (tmp_path / "crashed.yaml").write_text(CRASHED)
     said = run_unprivileged("run", "crashed.yaml", folder=tmp_path)
@@ -55,7 +56,7 @@ def runs_of(experiment, tmp_path, repeat):
     return splitbrain.run(experiment, seed=secrets.randbelow(1_000_000), repeat=repeat, store=tmp_path / "runs").runs
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("experiment", ["real-postgres-failover", "real-postgres-isolation"])
 def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
@@ -64,21 +65,21 @@ def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
     assert len({run.stored.plan.seed for run in runs if not run.ok}) <= 1
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(1200)
 @pytest.mark.parametrize("experiment", ["log-shipping-vs-postgres", "transactions-vs-postgres"])
 def test_the_emulator_shows_the_same_effects(tmp_path, experiment):
     assert {run.ok for run in runs_of(experiment, tmp_path, 1)} == {True}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(3600)
 def test_synchronous_replication_loses_nothing_under_random_faults(tmp_path):
     (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
     assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 10)] == [True] * 10
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_only_read_only_transactions_go_to_standbys(tmp_path):
     file = {"name": "near", "cluster": {"nodes": 3}, "duration": "3s", "check": ["read-committed"]}
     file["system"] = {"postgres": {"reads": "any", "level": "repeatable-read"}}

@@ -17,7 +17,7 @@ from splitbrain.cluster.processes.preflight import search_path
 from splitbrain.servers import CompareFailed, Refused
 
 psycopg = pytest.importorskip("psycopg")
-pytestmark = [pytest.mark.long, needs("postgres")]
+pytestmark = [pytest.mark.slow, needs("postgres")]
 
 START = f"""\
 initdb --username=postgres --auth=trust --no-sync --locale=C --encoding=UTF8 data

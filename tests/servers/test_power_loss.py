@@ -8,7 +8,7 @@ from support.requirements import skip_without
 
 import splitbrain
 
-pytestmark = [pytest.mark.ray, pytest.mark.long]
+pytestmark = [pytest.mark.ray, pytest.mark.slow]
 
 SAFE = {  # the number of servers, and the settings; Redis is alone, since its failover loses writes anyway
     "etcd": (3, {"election_timeout": "500ms"}),

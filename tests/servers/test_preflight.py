@@ -112,6 +112,7 @@ def test_the_remedy_for_namespaces_fits_the_kernels_settings(tmp_path, monkeypat
     assert says in line
 
 
+@pytest.mark.costly
 @needs()
 def test_namespaces_are_really_tried():
     """In a user namespace without a mapping of users, the kernel refuses to create another."""

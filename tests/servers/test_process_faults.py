@@ -9,7 +9,7 @@ import pytest
 from support.observed_run import ObservedRun
 from support.real_servers import needs
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 N2, SETTLE = {"nodes": "n2"}, {"wait": "2s"}
 STEPS = [

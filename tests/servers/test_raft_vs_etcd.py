@@ -4,7 +4,7 @@ import pytest
 from support.command import splitbrain
 from support.real_servers import needs
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs("etcd")]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs("etcd")]
 
 
 def test_both_variants_meet_the_same_expectations(tmp_path):

@@ -6,9 +6,9 @@ import duckdb
 import pytest
 from support.real_servers import needs, run_unprivileged
 
-pytestmark = needs("virtual-servers")
+pytestmark = [pytest.mark.costly, needs("virtual-servers")]
 
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
+CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
 SERVER = """
 import os, socket, time
 name, started_s = os.environ["NAME"], time.monotonic()
@@ -57,6 +57,7 @@ def failure_of(record):
     return verdict["reason"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clock", CLOCKS)
 def test_servers_without_a_role_start_and_come_back(tmp_path, clock):
     chaos = [{"at": "200ms", "for": "100ms", "kill": {"nodes": "n1"}}]
@@ -81,6 +82,7 @@ def test_the_run_fails_if_role_succeeds_nowhere(tmp_path, clock):
     assert "`role` got HTTP 421 not the primary; `role` must succeed on at least one server" in reason
 
 
+@pytest.mark.slow
 def test_a_role_in_another_service_does_not_count(tmp_path):
     services = {name: {"nodes": 2, "server": server(LEADER="a1")} for name in "ab"}
     assert failure_of(record_of(tmp_path, services=services)).startswith("b: b1 was not ready")
@@ -92,6 +94,7 @@ def test_a_server_that_fails_its_health_check_is_not_ready(tmp_path):
     assert "HTTP 500 sick" in reason
 
 
+@pytest.mark.slow
 def test_without_a_health_check_every_server_needs_a_role(tmp_path):
     reason = failure_of(record_of(tmp_path, server(client=CLIENT, LEADER="n1")))
     assert reason.startswith("n2 was not ready")

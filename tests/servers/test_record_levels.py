@@ -1,5 +1,6 @@
 """A run of real servers is judged alike at every level of recording."""
 
+import pytest
 from support.requirements import skip_without
 from support.witnessed_run import SERVE, experiment, server
 
@@ -14,6 +15,7 @@ def test_every_level_keeps_the_events_of_real_servers():
     assert kinds - KEPT["history"] == {Event}
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 def test_the_lowest_level_has_the_same_verdicts_and_gaps(tmp_path):
     system = server(run=f"while sleep 0.2; do touch new; echo sent; done & {SERVE}")

@@ -20,6 +20,7 @@ expect: [set is invalid, elections >= 2]
 """
 
 
+@pytest.mark.slow
 def test_a_failover_loses_acknowledged_writes(tmp_path):
     (tmp_path / "partitioned.yaml").write_text(PARTITIONED)
     said = run_unprivileged("run", "partitioned.yaml", "--full", folder=tmp_path)

@@ -46,7 +46,7 @@ def test_a_failover_is_one_election_and_the_next_leaves_the_old_primary_its_epoc
     assert (node.emitted(RoleChanged), node.timers) == ([RoleChanged("follower", 0), RoleChanged("leader", 1)], {})
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @skip_without("virtual-servers", "redis")
 def test_a_primary_that_wakes_after_a_failover_is_a_second_leader(tmp_path):
     experiment = {

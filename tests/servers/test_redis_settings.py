@@ -8,7 +8,7 @@ from support.real_servers import needs
 
 import splitbrain
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs("redis")]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs("redis")]
 
 REGISTER = "register: {clients: 6, rate: 40/s, keys: 2, timeout: 1s, mix: {read: 40%, write: 30%, cas: 30%}}"
 SET = "set: {clients: 6, rate: 40/s, timeout: 1s}"

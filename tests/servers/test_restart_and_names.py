@@ -24,7 +24,7 @@ EXITS_ONCE = f"{COUNT}; test $starts = 1 && sleep 0.5 && echo exit && exit 3; ex
 
 
 @virtual
-@pytest.mark.long
+@pytest.mark.slow
 @settings(max_examples=10, deadline=None)
 @given(st.sampled_from(["kill", "crash", "pause", "power_loss"]), st.integers(550, 750), st.integers(10, 900))
 @example("pause", 600, 800)
@@ -38,6 +38,8 @@ def test_a_server_starts_once_after_its_exit_and_never_while_a_fault_holds_it(fa
     assert [line.time_s for line in run.logged("n1", "start")[1:]] == [pytest.approx(expected_s, abs=0.03)]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @virtual
 @pytest.mark.parametrize(
     ("commands", "is_valid", "text"),
@@ -45,10 +47,10 @@ def test_a_server_starts_once_after_its_exit_and_never_while_a_fault_holds_it(fa
         ([SERVE, EXITS_ONCE], True, "n1 ended with status 3, after exit"),
         (f"{COUNT}; test $starts = 2; {SERVE}", True, "n1 ended with status 1 before the run"),
         pytest.param(
-            f"{COUNT}; test $starts = 1; ({SERVE}) & sleep 0.5", False, "n1 ended with status 1", marks=pytest.mark.long
+            f"{COUNT}; test $starts = 1; ({SERVE}) & sleep 0.5", False, "n1 ended with status 1", marks=pytest.mark.slow
         ),
-        pytest.param("exit 4", False, "n1 exits 6 times", marks=pytest.mark.long),
-        pytest.param("exit 0", False, "n1 exits 6 times", marks=pytest.mark.long),
+        pytest.param("exit 4", False, "n1 exits 6 times", marks=pytest.mark.slow),
+        pytest.param("exit 0", False, "n1 exits 6 times", marks=pytest.mark.slow),
     ],
     ids=["once", "before the run", "for ever", "never ready", "a daemon"],
 )
@@ -58,6 +60,7 @@ def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, com
     assert text in " ".join(command("show", "@last", store=tmp_path).out.split())
 
 
+@pytest.mark.slow
 @virtual
 @pytest.mark.parametrize(("later", "is_valid"), [("exec sleep 99", True), ("exit 0", True), ("exit 3", False)])
 def test_the_verdict_on_a_worker_does_not_depend_on_when_the_run_ends(later, is_valid):
@@ -69,6 +72,7 @@ def test_the_verdict_on_a_worker_does_not_depend_on_when_the_run_ends(later, is_
         assert servers_up(shorter).valid is is_valid
 
 
+@pytest.mark.costly
 @virtual
 def test_the_name_of_a_service_has_the_addresses_of_all_its_servers():
     look_up = "getent ahostsv4 db | sed -n 's/\\(.*\\) STREAM.*/address \\1/p'"
@@ -78,7 +82,7 @@ def test_the_name_of_a_service_has_the_addresses_of_all_its_servers():
 
 @needs()
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_in_real_time_servers_restart_before_and_during_the_run_unless_killed(tmp_path):
     serve = f"{COUNT}; test $starts != 1; touch up; until rm stop 2>/dev/null; do sleep 0.05; done; exit 3"

@@ -35,6 +35,7 @@ def without_and_with_wait(*arguments, **keys):
     return unawaited, stored(*arguments, **keys)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("schedule", SCHEDULES)
 @pytest.mark.parametrize("start_s", [3, 4.7, 9999])
 def test_a_server_passes_exactly_if_it_is_ready_in_time(tmp_path, schedule, start_s):
@@ -45,12 +46,14 @@ def test_a_server_passes_exactly_if_it_is_ready_in_time(tmp_path, schedule, star
     assert run.check().verdicts == run.verdicts
 
 
+@pytest.mark.slow
 def test_a_server_that_exits_during_the_wait_fails_with_its_last_words(tmp_path):
     verdict = stored(tmp_path, "sleep 3; echo bad page; exit 1", [KILL]).verdicts["servers-up"]
     assert (verdict.valid, verdict.reason.endswith("bad page")) == (False, True)
     assert verdict.reason.startswith("n1 ended during the wait for restarts")
 
 
+@pytest.mark.slow
 def test_the_wait_for_one_server_sees_the_exit_of_another_and_changes_no_metric(tmp_path):
     at_restart = "if [ $NAME = n1 ]; then sleep 3; else (sleep 2.5; kill -9 $$) & true; fi"
     chaos = [KILL | {"kill": ["n1", "n2"], "max_affected": "all"}]
@@ -59,6 +62,7 @@ def test_the_wait_for_one_server_sees_the_exit_of_another_and_changes_no_metric(
     assert (unawaited.verdicts["servers-up"].valid, unawaited.metrics) == (True, awaited.metrics)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("schedule", ["rollout", "kill under a delay"])
 @pytest.mark.parametrize(("at_restart", "delay"), [("exit 1", "700ms"), ("exit 1", "3s"), ("sleep 1; exit 1", "100ms")])
 def test_a_crash_loop_fails_wherever_the_end_finds_it(tmp_path, schedule, at_restart, delay):
@@ -68,17 +72,20 @@ def test_a_crash_loop_fails_wherever_the_end_finds_it(tmp_path, schedule, at_res
     assert [step.why.endswith("n1 did not come back from a restart") for step in steps] == [True] * len(steps)
 
 
+@pytest.mark.slow
 def test_a_crash_loop_that_becomes_ready_fails_during_a_rollout(tmp_path):
     rollout = {"at": "300ms", "rolling_restart": {"nodes": "all", "down": "200ms", "pause": "9s"}}
     at_restart, settings = "(sleep 0.5; kill -9 $$) & true", {"restart": "100ms"}
     assert stored(tmp_path, at_restart, [rollout], settings).verdicts["servers-up"].valid is False
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_restart", ["exit 0", "[ -e failed ] || { touch failed; exit 1; }"])
 def test_a_pending_restart_alone_fails_no_server(tmp_path, at_restart):
     assert stored(tmp_path, at_restart, [KILL], {"restart": "2s"}).verdicts["servers-up"].valid is True
 
 
+@pytest.mark.slow
 def test_a_server_has_its_time_after_a_rollout_has_started_its_peer(tmp_path):
     """n1 restarts at 0.7 s, and is ready at 5.2 s. The rollout holds n2 down until 2 s."""
     rollout = {"at": "300ms", "rolling_restart": {"nodes": "n2", "down": "9s"}}
@@ -86,12 +93,14 @@ def test_a_server_has_its_time_after_a_rollout_has_started_its_peer(tmp_path):
     assert stored(tmp_path, "[ $NAME = n2 ] || sleep 4.5", chaos).verdicts["servers-up"].valid is True
 
 
+@pytest.mark.slow
 def test_a_server_with_damaged_files_stays_exempt(tmp_path):
     rot = {"at": "300ms", "bit_rot": {"nodes": "n1", "files": "data"}, "for": "200ms"}
     run = stored(tmp_path, "sleep 9999", [rot], {"setup": "echo data >data"})
     assert run.verdicts["servers-up"].valid is True
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [{}, {"record": "messages"}, {"final": {"wait": "100ms", "timeout": "300ms"}}])
 def test_the_wait_changes_nothing_but_the_verdict(tmp_path, keys):
     settings = {"restart_within": "9s"}
@@ -102,11 +111,13 @@ def test_the_wait_changes_nothing_but_the_verdict(tmp_path, keys):
     assert (before.end_ns, before.messages, list(before.history)) == (after.end_ns, after.messages, list(after.history))
 
 
+@pytest.mark.slow
 def test_a_run_that_need_not_wait_keeps_its_digest(tmp_path):
     unawaited, awaited = without_and_with_wait(tmp_path, "true", [KILL])
     assert unawaited.stored.summary.digest == awaited.stored.summary.digest
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [{}, {"final": {"wait": "100ms", "timeout": "300ms"}}])
 @pytest.mark.parametrize("at_restart", ["sleep 9999", "exit 1"])
 def test_a_server_that_does_not_come_back_is_why_later_steps_did_not_happen(tmp_path, at_restart, keys):
@@ -115,6 +126,7 @@ def test_a_server_that_does_not_come_back_is_why_later_steps_did_not_happen(tmp_
     assert [step.text.endswith("n1 did not come back from a restart") for step in steps] == [True, True]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_restart", ["sleep 9999", "(sleep 0.8; kill -9 $$) & true"])
 def test_a_step_that_waited_for_no_server_only_needs_a_longer_run(tmp_path, at_restart):
     late = {"at": "1s", "sequence": [{"wait": "5s"}, {"pause": "n2", "for": "100ms"}]}
@@ -122,6 +134,7 @@ def test_a_step_that_waited_for_no_server_only_needs_a_longer_run(tmp_path, at_r
     assert "duration" in step.remedy
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("block", "has_waited"), [("sequence", True), ("together", False)])
 def test_only_a_step_behind_a_stuck_rollout_has_waited_for_its_server(tmp_path, block, has_waited):
     late = {"sequence": [{"wait": "5s"}, {"pause": "n2", "for": "100ms"}]}
@@ -130,16 +143,20 @@ def test_only_a_step_behind_a_stuck_rollout_has_waited_for_its_server(tmp_path, 
     assert ("did not come back" in pause.why) == has_waited
 
 
+@pytest.mark.slow
 def test_a_server_that_came_back_before_it_exited_is_named_for_its_exit(tmp_path):
     (step,) = stored(tmp_path, "(sleep 0.8; kill -9 $$) & true", [ROLLOUT]).stored.summary.untested_steps
     assert step.why.endswith("n1 had exited")
 
 
+@pytest.mark.slow
 def test_a_slow_server_only_needs_a_longer_run(tmp_path):
     (step,) = stored(tmp_path, "sleep 3", [ROLLOUT]).stored.summary.untested_steps
     assert "duration" in step.remedy
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("settings", [{"run": "exit 1"}, {"run": "sleep 9", "ready_within": "1s"}])
 def test_a_failed_start_is_why_no_step_happened(tmp_path, settings):
     chaos = [KILL, {"when": "leader elected", "pause": "leader", "for": "100ms"}]

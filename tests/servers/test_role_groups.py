@@ -16,6 +16,8 @@ from splitbrain.cluster.processes.mistakes import WrongResult, as_role
 from splitbrain.experiments.measure.recording import Observed
 from splitbrain.experiments.measure.recording.leadership import beliefs, overlap_ns
 
+pytestmark = pytest.mark.costly
+
 virtual = skip_without("virtual-servers")
 
 CLIENT = """
@@ -66,6 +68,7 @@ def test_a_group_is_a_number_that_a_target_can_name(group):
         as_role(("leader", 1, group))
 
 
+@pytest.mark.sampled(every=2)
 @virtual
 @pytest.mark.parametrize(("group", "is_split"), [("self.number % 2", False), ("7", True)])
 def test_only_leaders_of_one_group_are_two_leaders(tmp_path, group, is_split):
@@ -80,6 +83,7 @@ def test_a_fault_hits_the_leader_of_a_group(tmp_path):
     assert [fault.nodes for fault in run.recording().faults] == [(1,)]
 
 
+@pytest.mark.sampled(every=2)
 @virtual
 @pytest.mark.parametrize(("refusal", "has_only_errors"), [("NotHere('n1')", False), ("Busy('down')", True)])
 def test_a_server_that_redirects_has_not_replied_only_with_errors(tmp_path, refusal, has_only_errors):

@@ -17,11 +17,13 @@ def printed(command, cluster=None, **settings):
     return {line.node: line.words[1:] for line in lines if line.words[:1] == ["seen"]}
 
 
+@pytest.mark.slow
 def test_a_command_gets_its_region():
     cluster = {"regions": {"north": 1, "south": 1}, "latency": {"north": {"south": "2ms"}}}
     assert printed("${SPLITBRAIN_REGION}", cluster) == {"n1": ["north"], "n2": ["south"]}
 
 
+@pytest.mark.costly
 def test_a_server_in_a_zone_gets_the_region_of_that():
     assert printed("${SPLITBRAIN_REGION}", {"regions": ["us-east-1a"]}) == {"n1": ["us-east-1"]}
 
@@ -35,10 +37,12 @@ def test_a_value_that_mentions_a_variable_of_the_node_gets_a_warning(tmp_path, v
     assert (f'run: export ID="{value}"; exec' in warnings) == warns
 
 
+@pytest.mark.costly
 def test_a_value_is_not_expanded():
     assert printed("$ID", variables={"ID": "$NAME"}) == {"n1": ["$NAME"]}
 
 
+@pytest.mark.slow
 def test_only_the_named_variables_are_inherited(monkeypatch, tmp_path):
     (tmp_path / "file").write_text("content")
     for name, value in {"FOLDER": tmp_path, "OTHER": "shell", "BOTH": "shell"}.items():

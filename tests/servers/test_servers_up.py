@@ -10,7 +10,7 @@ from support.shell_servers import SERVE, write_experiment
 from splitbrain import load_run
 from splitbrain.cluster.processes.logs import LARGEST_BYTES
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900), needs()]
 
 ONCE = "if [ -e started ]; then rm up; echo waiting for a lock; exec sleep 1000; fi; touch started; " + SERVE
 CRASH = [{"at": "200ms", "crash": {"nodes": "n1"}, "for": "200ms"}]

@@ -28,6 +28,7 @@ def said(result, word, node="n1"):
     return [" ".join(line.words[1:]) for line in result.logged(node, word)]
 
 
+@pytest.mark.slow
 def test_a_run_is_the_same_with_a_cold_cache_and_after_another_seed():
     with UserImports():
         cold = run(FILL, SHOW, seed=1)
@@ -40,6 +41,7 @@ def test_a_run_is_the_same_with_a_cold_cache_and_after_another_seed():
     assert said(warm, "filled") == [""]
 
 
+@pytest.mark.slow
 def test_it_runs_once_in_each_call_of_the_library(tmp_path):
     def copied(text):
         (tmp_path / "source").write_text(text)
@@ -51,12 +53,15 @@ def test_it_runs_once_in_each_call_of_the_library(tmp_path):
         assert copied("third") == ["third"]
 
 
+@pytest.mark.slow
 def test_each_server_and_each_wipe_draws_its_own_random_bytes():
     wipe = {"at": "100ms", "wipe": {"nodes": "n1"}, "for": "100ms", "max_affected": "all"}
     result = run("od -An -N8 -tx8 /dev/urandom > id", "echo id $(cat id)", nodes=2, duration="500ms", chaos=[wipe])
     assert len({*said(result, "id"), *said(result, "id", "n2")}) == 3
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("setup", "check"),
     [

@@ -9,7 +9,7 @@ from support.stores.listing import runs
 
 import splitbrain
 
-pytestmark = [pytest.mark.long, needs("virtual-servers", "postgres", "nginx")]
+pytestmark = [pytest.mark.slow, needs("virtual-servers", "postgres", "nginx")]
 
 SHOP = Path(__file__).parent / "stack" / "shop.yaml"
 

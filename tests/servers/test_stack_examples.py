@@ -7,7 +7,7 @@ from support.command import splitbrain
 from support.real_servers import needs, run_unprivileged
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -22,7 +22,7 @@ def test_a_copy_meets_the_expectations_of_the_bug_and_of_the_fix(tmp_path, name)
     assert (said.code, "2 of 2 runs ok" in said.out) == (0, True), said.out + said.err
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(900)
 @needs("virtual-servers", "go1.27")
 def test_the_go_store_shows_its_bug_and_the_fix(tmp_path):

@@ -110,6 +110,7 @@ def test_an_uncaught_exception_is_shown_whatever_follows_it(before, after):
     assert [line.text for line in fatal_lines(LogLine(0, 0, text) for text in log.splitlines())] == ["KeyError: gap"]
 
 
+@pytest.mark.costly
 @given(
     st.from_regex(r"[a-z]{1,4}( \[X1\])?: [a-z ]{0,9}[a-z]", fullmatch=True),
     st.sampled_from(["", SHUTDOWN, HARMLESS, "/app/store.js:3\nthrow new DatabaseError(text);\n^\n\n"]),

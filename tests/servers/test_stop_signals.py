@@ -25,7 +25,7 @@ class Client(Connection):
     def invoke(self, function, key, value):
         return None
 """
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
+CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
 
 
 @skip_without("linux", "bash")
@@ -99,6 +99,7 @@ def stopped(folder, stop_signal, run, clock="virtual", **settings):
     return first_ns["NodeStopped"] - first_ns["NodeDraining"] >= GRACE_S * 1e9, log.read_text()
 
 
+@pytest.mark.slow
 @needs("virtual-servers")
 @pytest.mark.parametrize("clock", CLOCKS)
 @pytest.mark.parametrize("stop_signal", ["SIGINT", "3", "SIGRTMIN+3"])
@@ -108,6 +109,7 @@ def test_a_server_that_ignores_sigterm_is_ended_by_the_images_signal(tmp_path, c
     assert not was_killed
 
 
+@pytest.mark.slow
 @needs("virtual-servers")
 @pytest.mark.parametrize(("is_used", "got"), [(False, "TERM"), (True, "USR1")])
 def test_the_setting_chooses_between_the_images_signal_and_sigterm(tmp_path, is_used, got):

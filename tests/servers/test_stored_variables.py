@@ -7,7 +7,7 @@ from support.real_servers import start_unprivileged
 from support.requirements import skip_without
 from support.witnessed_run import experiment, server
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.slow
 
 SECRET = "made-up-3f9a1c"
 CLOCKS = [

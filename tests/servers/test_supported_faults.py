@@ -29,6 +29,7 @@ def test_each_fault_is_supported_or_has_a_reason():
     assert faults.DIFFERENCES.keys() <= set(faults.SUPPORTED)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("system", "fault", "reason"),
     [

@@ -10,7 +10,7 @@ from support.real_servers import needs, needs_libfaketime
 from splitbrain.actors.real.events import ProcessExited
 from splitbrain.cluster.journal import DiskFailed
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs(), needs_libfaketime]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs(), needs_libfaketime]
 
 N2 = {"nodes": "n2"}
 CLOCK_FAULTS = {

@@ -25,7 +25,7 @@ from splitbrain.cluster.processes.disk.model import Disk, Loss
 from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.ray_fabric.payload import pack
 
-pytestmark = needs()
+pytestmark = [pytest.mark.costly, needs()]
 
 
 @pytest.fixture

@@ -13,7 +13,7 @@ from support.real_servers import needs
 
 from splitbrain.actors.settings import MS
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 PATHS = {"n2": (100, 0), "n3": (100, 1), "n4": (60, 3), "n5": (160, 2)}  # (round trip in ms, loss in percent)
 # (size in bytes, pause in ms) -> connections on each path. Small downloads need many, to meet enough losses.

@@ -16,7 +16,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.fabric import ActorSpec
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, needs()]
 
 HOME, FAR = "us-east-1", "eu-west-1"
 CUT_AT_MS, END_MS = 6000, 14_000  # by then Linux has forgotten the round trips of the boot, which has no delay

@@ -21,6 +21,7 @@ def file(tmp_path):
     return write_experiment(tmp_path, command, {"clock": "virtual"}, chaos=chaos)
 
 
+@pytest.mark.slow
 def test_a_pass_names_the_server_that_hangs(file):
     with without_restart_wait():
         (result,) = run(file, store=file.parent / "runs").runs

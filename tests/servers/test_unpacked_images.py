@@ -8,7 +8,7 @@ from support.images import add_file, add_libraries, add_programs, build_store, u
 from support.real_servers import needs, run_unprivileged
 from support.requirements import skip_without
 
-pytestmark = [pytest.mark.long, skip_without("umoci", "gcc", "musl-gcc")]
+pytestmark = [pytest.mark.slow, skip_without("umoci", "gcc", "musl-gcc")]
 
 MUSL_LOADER = "/lib/ld-musl-x86_64.so.1"
 ENTRYPOINT = '#!/bin/sh\nset -e\nchown -R 999 "$DATA"\nexec store "$DATA/log" "$@"\n'

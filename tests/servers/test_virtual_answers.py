@@ -19,6 +19,8 @@ class Client(Connection):
 """
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("clients", [1, 3])
 def test_reads_that_are_still_open_at_the_end_prove_nothing(tmp_path, clients):
     file = write_experiment(

@@ -9,7 +9,7 @@ from splitbrain.actors.operator import CommandDone
 from splitbrain.actors.real.events import ProcessExited
 from splitbrain.cluster.journal import NodeDrained, NodeReady
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900), skip_without("virtual-servers")]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900), skip_without("virtual-servers")]
 
 QUICK = {
     "etcd": {"election_timeout": "500ms", "heartbeat": "50ms"},

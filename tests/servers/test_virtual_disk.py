@@ -6,7 +6,7 @@ import pytest
 from support.requirements import skip_without
 from support.witnessed_run import SERVE, server, witness
 
-pytestmark = skip_without("virtual-servers")
+pytestmark = [pytest.mark.costly, skip_without("virtual-servers")]
 
 WRITER = """
 import errno, os, time
@@ -78,6 +78,7 @@ def test_a_server_that_continues_after_a_failed_sync_is_not_restarted(run):
     assert not run.logged("n1", "found", SECOND_OF["failed"], SECOND_OF["failed"] + 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("exit_after_s", "restart_s"), [(0, 0.7), (1, 1.3)])
 def test_a_server_that_exits_at_a_failed_sync_restarts_from_what_was_durable(exit_after_s, restart_s):
     exits = WRITER.replace("print(errno.errorcode[error.errno])", f"time.sleep({exit_after_s}); raise")

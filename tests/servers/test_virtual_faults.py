@@ -8,7 +8,7 @@ from support.witnessed_run import SERVE, server, witness
 
 from splitbrain.actors.real.events import ProcessExited, ShellEnded
 
-pytestmark = skip_without("virtual-servers")
+pytestmark = [pytest.mark.costly, skip_without("virtual-servers")]
 
 N1 = {"nodes": "n1"}
 FAULTS = {
@@ -64,6 +64,7 @@ def clock_errors_s(run, fault, node="n1"):
     return [float(line.words[2]) - line.time_s - offset_s for line in run.logged(node, "clocks", *during(fault))]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("fault", "least_s"), [("delay", 0.08), ("bandwidth", 0.1), ("loss", 0.2), ("corrupt", 0.2)])
 def test_a_bad_link_slows_round_trips(run, fault, least_s):
     assert max(round_trips_s(run, (0, 1))) < 0.02
@@ -75,6 +76,7 @@ def test_tcp_hides_corrupted_and_duplicated_packets(run):
     assert not run.logged("n2", "garbage")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("fault", ["partition", "half_open", "pause"])
 def test_a_connection_stalls_and_continues(run, fault):
     assert not round_trips_s(run, during(fault))
@@ -87,6 +89,7 @@ def test_a_paused_server_does_nothing(run):
     assert run.logged("n1", "clocks", *during("partition"))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("fault", ["reset", "kill"])
 def test_connections_end_and_are_refused_until_the_heal(run, fault):
     assert len(run.logged("n2", "ConnectionRefusedError", *during(fault))) > 10
@@ -99,6 +102,7 @@ def test_a_crashed_server_is_silent_until_its_restart(run):
     assert run.logged("n2", "ConnectionResetError", *after("crash"))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("fault", "files"), [("crash", "set-up written"), ("kill", "set-up written"), ("wipe", "set-up")]
 )
@@ -107,6 +111,7 @@ def test_only_a_wipe_removes_files(run, fault, files):
     assert started.words[1:] == files.split()
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("fault", "lowest_s", "highest_s"),
     [
@@ -157,6 +162,7 @@ def commanded():
     return witness(nodes=1, chaos=chaos, duration="11s")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("end_s", "ended"),
     [
@@ -186,6 +192,7 @@ def test_paused_clients_invoke_nothing(commanded):
     assert seconds & {8, 9, 10} == {8, 10}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("max_affected", "waits"), [(1, True), ("all", False)])
 def test_a_crash_interrupts_a_start_only_if_all_servers_may_be_down(max_affected, waits):
     crash = {"crash": {"nodes": "n1"}, "for": "100ms", "max_affected": max_affected}

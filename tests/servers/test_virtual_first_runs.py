@@ -42,13 +42,13 @@ def test_a_boot_says_what_it_waits_for(tmp_path, monkeypatch):
     assert "waiting for `bootstrap`" in lines
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_nodes_of_a_new_process_see_the_same_modules():
     plan = plan_with(setup='ls "$PYTHONPATH"')
     assert run_twice(plan, try_plan(plan).digest).same
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_twice_shows_the_bytes_that_differ(tmp_path):
     (tmp_path / "counting.py").write_text(COUNTING_CLIENT)
     listen = """exec "$PYTHON" -c 'import socket, time; _ = socket.create_server(("", 7000)); time.sleep(99)'"""

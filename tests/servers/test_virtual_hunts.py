@@ -8,7 +8,7 @@ from support.shell_servers import SERVE, write_experiment
 
 from splitbrain.experiments.define.spec.finding_header import header_of
 
-pytestmark = [needs("virtual-servers"), pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.slow, needs("virtual-servers"), pytest.mark.timeout(900)]
 
 VIRTUAL = {"clock": "virtual"}
 STALE_LOCK = f"[ ! -e lock ] || {{ echo fatal: stale lock; exit 3; }}; touch lock; {SERVE}"
@@ -69,7 +69,7 @@ def story_of(folder, found):
     return "\n".join(header_of((folder / found["file"]).read_text()).story)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.ray
 def test_a_hunt_on_ray_shrinks_a_failed_restart_and_confirms_it_in_real_time(tmp_path):
     file = shell_server(tmp_path, STALE_LOCK, duration="6s")
@@ -104,7 +104,7 @@ def test_a_server_that_is_ready_but_never_serves_again_is_found(tmp_path, until_
     assert [found["violation"] for found in said.document["found"]] == violations
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_final_reads_last_long_enough_to_find_a_server_that_hangs_in_its_restart(tmp_path):
     run = f"if [ -e up ]; then rm up; touch hung; fi; [ ! -e hung ] || exec sleep 1000; {SERVE}"
     file = shell_server(tmp_path, run, final={"wait": "1s"}, chaos=[{"at": "1s", "kill": {"nodes": "n1"}, "for": "1s"}])
@@ -134,7 +134,7 @@ def test_a_call_that_is_not_emulated_is_no_finding(tmp_path):
     assert "msgrcv" in said.out + said.err
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "settings", "keys"),
     [
@@ -153,7 +153,7 @@ def test_a_hunt_finds_and_shrinks_lost_writes_and_stale_reads(tmp_path, system, 
     assert "answered by" in story
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first_seed", [0, 5, 10, 15])
 @pytest.mark.parametrize(
     ("system", "settings", "keys"),

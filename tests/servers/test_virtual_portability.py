@@ -50,6 +50,7 @@ def replayed_in_another_shell(folder):
         resource.setrlimit(resource.RLIMIT_NOFILE, files)
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 def test_a_finding_replays_from_another_folder_user_and_shell(project, tmp_path):
     copy = shutil.copytree(project, tmp_path / "a colleague's")
@@ -57,6 +58,7 @@ def test_a_finding_replays_from_another_folder_user_and_shell(project, tmp_path)
     assert ": the same run" in replayed_in_another_shell(copy).out
 
 
+@pytest.mark.slow
 @skip_without("virtual-servers")
 def test_a_replay_names_the_program_that_differs(project, tmp_path):
     copy = shutil.copytree(project, tmp_path / "copy")

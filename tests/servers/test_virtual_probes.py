@@ -24,6 +24,8 @@ class Client(Connection):
 """
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("change", "probe_every", "seen_ms"),
     [
@@ -40,6 +42,7 @@ def test_a_change_of_role_is_seen_at_its_output_or_at_the_next_poll(change, prob
     assert elected.time_ns / 1e6 == pytest.approx(seen_ms, abs=5)
 
 
+@pytest.mark.slow
 def test_the_files_of_another_experiment_change_no_run(tmp_path):
     (tmp_path / "other.py").write_text(f"import time; time.sleep(0.01)\n{CLIENT}")
     with UserImports():

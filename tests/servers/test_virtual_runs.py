@@ -25,7 +25,7 @@ from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.debug.debugger.target import opened_target
 
-pytestmark = skip_without("virtual-servers")
+pytestmark = [pytest.mark.costly, skip_without("virtual-servers")]
 
 KILL = [{"at": "300ms", "kill": {"nodes": "n1"}, "for": "200ms"}]
 
@@ -58,12 +58,14 @@ def test_no_clock_stands_in_for_the_other(tmp_path, keys, options, remedy):
     assert (said.code, said.err.count(remedy)) == (2, 1), said.err
 
 
+@pytest.mark.slow
 def test_a_seed_repeats_the_run():
     first, again, other = (witness(seed=seed, chaos=KILL) for seed in (1, 1, 2))
     assert (first.digest, first.lines) == (again.digest, again.lines)
     assert first.digest != other.digest
 
 
+@pytest.mark.slow
 def test_the_digest_covers_the_log():
     one, other = (witness(nodes=1, system=server(run=f"echo {word}; {SERVE}")) for word in "ab")
     assert list(one.recording.history) == list(other.recording.history)
@@ -81,6 +83,7 @@ def test_an_application_starts_after_the_bootstrap_of_its_database_and_needs_it(
     assert not any(1.01 < time_s < 2 for time_s in answers_s)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("settings", "reason"),
     [
@@ -106,6 +109,7 @@ def test_a_server_that_hangs_at_its_restart_fails_the_run_which_keeps_its_files(
     assert (run.stored.path / "logs/n1.log").read_text().endswith("[splitbrain: restarted at 0.5 s]\n")
 
 
+@pytest.mark.slow
 def test_a_wipe_empties_the_temporary_folder_but_spares_the_files_of_the_machine():
     with tempfile.TemporaryDirectory(dir="/tmp") as folder:
         (users := Path(folder, "file")).write_text("kept")
@@ -114,6 +118,7 @@ def test_a_wipe_empties_the_temporary_folder_but_spares_the_files_of_the_machine
     assert [line.words[1] for line in run.logged("n1", "found")] == ["kept", "keptown", "kept"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["kill", "power_loss"])
 def test_a_scripted_run_replays(tmp_path, fault):
     with splitbrain.simulate(experiment(nodes=1), store=tmp_path) as simulation:
@@ -174,6 +179,7 @@ def test_a_bug_in_the_emulation_is_the_fabrics(monkeypatch, method):
         witness(nodes=1)
 
 
+@pytest.mark.slow
 def test_a_replay_shows_packets_in_words(tmp_path):
     run = stored(tmp_path, nodes=1, workload={"register": {"clients": 1, "rate": "200/s"}})
     said = command("replay", run.stored.path, "--until", "1s", "--node", "n1")
@@ -181,6 +187,7 @@ def test_a_replay_shows_packets_in_words(tmp_path):
     assert "Packet(" not in said.out
 
 
+@pytest.mark.slow
 def test_a_replay_may_stop_at_a_line_of_the_log(tmp_path):
     run = stored(tmp_path, nodes=1, chaos=[{"at": "500ms", "command": {"nodes": "n1", "run": "seq 99"}}])
     said = command("replay", run.stored.path, "--around", "500ms")
@@ -195,6 +202,7 @@ def test_no_process_outlives_an_error():
     assert not processes_marked(mark)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -signal.SIGKILL)])
 @pytest.mark.parametrize("then", [SERVE, "sleep 9999999"], ids=["running", "starting"])
 def test_nothing_outlives_the_command(tmp_path, then, number, code):

@@ -45,6 +45,7 @@ def test_shrinking_drops_a_young_cluster_that_the_failure_does_not_need(needs_yo
     assert is_synced(best.document) != needs_young
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("scenario", "cause"), [("first_boot", "first_boot"), ("all_down", "")])
 def test_a_wrong_result_of_a_young_cluster_is_a_kind_of_its_own(monkeypatch, scenario, cause):
     passed = try_plan(plan_of(experiment(system="raft", duration="10ms")))
@@ -55,7 +56,7 @@ def test_a_wrong_result_of_a_young_cluster_is_a_kind_of_its_own(monkeypatch, sce
 
 
 @skip_without("virtual-servers")
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 @pytest.mark.parametrize(("is_synced", "files"), [(True, "later"), (False, "first, later")])
 def test_only_a_young_cluster_loses_the_writes_of_its_boot(tmp_path, is_synced, files):

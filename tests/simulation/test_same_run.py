@@ -12,6 +12,8 @@ from support.plans.random_plays import play, results_of
 import splitbrain
 from splitbrain.cluster.models.capacity import Capacity, Cost, MachineModel, write_capacity
 
+pytestmark = pytest.mark.costly
+
 FAULTS = [
     {"at": "200ms", "delay": {"nodes": "all", "time": "2ms"}, "for": "100ms"},  # at the end of the warm-up
     {"at": "350ms", "crash": {"nodes": "random"}, "for": "150ms"},
@@ -78,8 +80,8 @@ def seed(request: pytest.FixtureRequest) -> int:
     return request.param
 
 
+@pytest.mark.sampled(every=17)
 @pytest.mark.parametrize("name", EXPERIMENTS)
-@pytest.mark.sampled(every=4)
 def test_stepping_and_looking_change_nothing(name: str, seed: int) -> None:
     with splitbrain.simulate(EXPERIMENTS[name], seed=seed) as sim:
         play(sim, Random(f"{name} {seed}"), moves=50, stride_ms=60)
@@ -101,8 +103,8 @@ def test_a_run_of_single_steps_is_the_same_run() -> None:
     assert results_of(stepped) == results_of(splitbrain.run(EXPERIMENTS["raft"]).runs[0])
 
 
+@pytest.mark.sampled(every=16)
 @pytest.mark.parametrize("name", [name for name in EXPERIMENTS if "warm-up" not in name])
-@pytest.mark.sampled(every=4)
 def test_the_stored_run_repeats_the_faults_that_were_injected(name: str) -> None:
     with splitbrain.simulate(EXPERIMENTS[name]) as sim:
         play(sim, Random(name), moves=70, stride_ms=40, faults=True)
@@ -111,7 +113,7 @@ def test_the_stored_run_repeats_the_faults_that_were_injected(name: str) -> None
     assert results_of(splitbrain.run(played.stored.path).runs[0]) == results_of(played)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(300))
 def test_plays_of_random_files_are_repeated(number: int) -> None:
     with splitbrain.simulate(document_of(number)) as sim:

@@ -9,6 +9,8 @@ import splitbrain
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.nodes import Failed, Refused
 
+pytestmark = pytest.mark.costly
+
 PAY = Path(__file__).with_name("payments") / "pay.yaml"
 RAFT = {"name": "kv", "cluster": {"nodes": 3}, "system": "raft", "workload": "manual", "duration": "5s"}
 
@@ -45,6 +47,7 @@ def pay_twice(sim, *, paused_awaiting):
         first.wait()
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("variant", "paused_awaiting", "charges"),
     [
@@ -142,6 +145,7 @@ def test_a_request_without_an_answer_times_out(sim):
         request.wait()
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("arguments", "error", "message"),
     [

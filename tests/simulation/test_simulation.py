@@ -98,6 +98,7 @@ def with_a_leader(**changes: Any) -> tuple[Simulation, str]:
 # pending and step
 
 
+@pytest.mark.costly
 def test_each_step_is_the_first_of_what_was_pending() -> None:
     """With timers that are set again and cancelled, and the timers and syncs of crashed nodes."""
     chaos = [
@@ -115,6 +116,7 @@ def test_each_step_is_the_first_of_what_was_pending() -> None:
     assert seen.keys() == {("message", "done"), ("message", "dropped"), ("timer", "done"), ("sync", "done"), *faults}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("cores", [1, 2])
 def test_pending_has_each_timer_that_is_set_and_each_message_that_is_neither_handled_nor_lost(cores: int) -> None:
     chaos = [{"every": "250ms", "pause": {"nodes": "random"}, "for": "200ms"}]
@@ -218,6 +220,7 @@ def test_the_hottest_server_is_the_one_that_a_file_would_hit() -> None:
     assert sim.pause("not hottest").nodes == tuple(f"n{node + 1}" for node in written.recording().faults[0].nodes)
 
 
+@pytest.mark.costly
 def test_a_user_defined_fault_is_found_beside_the_experiment_and_kept_with_the_run(tmp_path: Path) -> None:
     (tmp_path / "sub").mkdir()
     Path("tally.py").rename("sub/faults.py")
@@ -362,6 +365,7 @@ def test_a_run_that_was_interrupted_inside_a_step_is_not_stored(monkeypatch: pyt
 # its files and its process
 
 
+@pytest.mark.costly
 def test_it_runs_and_stores_the_files_that_it_began_with() -> None:
     (first,) = splitbrain.run(OWN).runs
     fresh = splitbrain.simulate(OWN)
@@ -381,6 +385,7 @@ def process_state() -> tuple[Any, ...]:
     return imports, collector, signal.getsignal(signal.SIGINT), threading.enumerate(), os.listdir("/dev/fd")
 
 
+@pytest.mark.costly
 def test_an_abandoned_simulation_leaves_nothing_behind() -> None:
     """In a process of its own, where nothing else opens or closes descriptors."""
     code = f"import runpy; runpy.run_path({__file__!r})['abandon_a_simulation']()"

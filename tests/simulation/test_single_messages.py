@@ -12,6 +12,8 @@ import splitbrain
 from splitbrain.experiments.define.spec.problem import InvalidFile
 from splitbrain.experiments.text.bad_request import BadRequest
 
+pytestmark = pytest.mark.costly
+
 NOTES = {
     "name": "notes",
     "cluster": {"regions": {"us-east-1": 1, "eu-west-1": 1}},
@@ -132,6 +134,7 @@ def test_ray_refuses_them():
         splitbrain.run(NOTES | {"chaos": [step]}, fabric="ray")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "sets", [{}, TCP, {"record": "messages"}, TCP | {"record": "messages"}, {"cluster.cpu.message": "1ms"}]
 )

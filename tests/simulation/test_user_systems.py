@@ -72,6 +72,7 @@ def test_a_value_that_is_nested_too_deeply_ends_in_not_copied() -> None:
     assert numbers[:50] == list(range(1999, 1949, -1))
 
 
+@pytest.mark.costly
 def test_a_run_keeps_a_module_that_only_a_handler_imports() -> None:
     (first,) = splitbrain.run(EXPERIMENT).runs
     Path("chain_answer.py").write_text("ANSWER = 22\n")

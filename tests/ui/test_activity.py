@@ -14,6 +14,7 @@ from splitbrain.experiments.results.store.activity import PREFIX, Activity, acti
 HUNT = Activity(kind="hunt", name="h", total=9)
 
 
+@pytest.mark.costly
 def test_a_sweep_shows_its_progress_until_it_is_killed(client_of, tmp_path):
     store = tmp_path / "runs"
     client = client_of(store)
@@ -29,6 +30,7 @@ def test_a_sweep_shows_its_progress_until_it_is_killed(client_of, tmp_path):
     assert "has no complete run" in client.get("/compare").text
 
 
+@pytest.mark.costly
 def test_a_hunt_leaves_its_result_and_its_finding(client_of, swept_once, tmp_path):
     file = write(tmp_path, re.sub("expect:.*", "", next(swept_once.glob("*.yaml")).read_text()))
     splitbrain("hunt", file, "--variant", "dynamo", "--until-found", "--shrink", 0, "--jobs", 1, store=tmp_path)
@@ -42,6 +44,7 @@ def test_a_hunt_without_findings_is_not_shown_as_passed(client_of, tmp_path):
     assert 'class="word">ended' in client_of(tmp_path).get("/activity").text
 
 
+@pytest.mark.slow
 def test_a_batch_that_ends_leaves_no_file(swept_once):
     assert not list(swept_once.glob(f"{PREFIX}*"))
 

@@ -12,7 +12,10 @@ from support.waiting import PATIENCE_S, until
 from splitbrain.experiments.results.store.index import entries
 
 expect.set_options(timeout=PATIENCE_S * 1000)
-pytestmark = pytest.mark.usefixtures("swept_once")  # it forks, so it must come before the threads of a server
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.usefixtures("swept_once"),
+]  # it forks, so it must come before the threads of a server
 
 DECIDED = """
 name: decided
@@ -266,7 +269,7 @@ def test_a_ticked_run_that_is_removed_is_no_longer_chosen(visit, swept):
     assert page.get_attribute("#compare", "href").endswith(f"?pick={kept.run}")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_nonsensical_address_breaks_nothing(open_page, decided, scenarios):
     for page in (open_page(decided), open_page(decided, of_run=True), open_page(scenarios)):
         prefix = f"{anchor}." if (anchor := page.url.partition("#")[2]) else ""

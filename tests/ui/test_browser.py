@@ -37,6 +37,7 @@ def test_the_best_run_is_named_with_its_reasons(visit, swept):
     page.wait_for_selector("svg[aria-label='latency p50 against cluster.fsync']")
 
 
+@pytest.mark.slow
 def test_the_keyboard_filters_chooses_tags_and_compares(visit, swept):
     page = visit(swept)
     page.keyboard.type("/raft fsync=4ms")
@@ -55,6 +56,7 @@ def test_the_keyboard_filters_chooses_tags_and_compares(visit, swept):
     page.wait_for_selector("text=2 chosen")
 
 
+@pytest.mark.slow
 def test_the_address_holds_the_table_and_the_back_button_restores_it(visit, swept):
     page = visit(swept)
     page.fill("#filter", "raft")
@@ -74,7 +76,7 @@ def test_the_address_holds_the_table_and_the_back_button_restores_it(visit, swep
     assert page.input_value("#filter") == ""
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_address_holds_the_charts(visit, swept):
     page = visit(swept, "/compare?by=variant")
     page.select_option("#menu-baseline", label="raft fsync=4ms")
@@ -88,7 +90,7 @@ def test_the_address_holds_the_charts(visit, swept):
     page.wait_for_selector(f"{lines}[d='{before}']", state="attached")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_pages_follow_the_store(visit, swept, tmp_path):
     page = visit(store := tmp_path / "later")
     assert "does not exist" in page.inner_text("main")
@@ -105,7 +107,8 @@ def test_pages_follow_the_store(visit, swept, tmp_path):
     page.wait_for_selector(".stale .toast:has-text('does not respond')")
 
 
-@pytest.mark.parametrize(("width", "scheme"), [(390, "dark"), pytest.param(1280, "light", marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize(("width", "scheme"), [(390, "dark"), pytest.param(1280, "light", marks=pytest.mark.slow)])
 def test_hostile_texts_stay_text_and_every_page_fits_the_screen(visit, swept, width, scheme):
     run, *_ = entries(swept)
     note(swept / run.folder, HOSTILE)

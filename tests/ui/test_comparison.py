@@ -3,10 +3,13 @@
 import re
 from html import unescape
 
+import pytest
 from support.command import SMALL, splitbrain, write
 
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.marks import tag
+
+pytestmark = pytest.mark.costly
 
 
 def test_runs_that_differ_only_in_their_seed_are_one_side(client_of, swept):
@@ -36,6 +39,7 @@ def test_a_tag_is_a_side_with_its_newest_runs(client_of, tmp_path):
         assert entries(store)[0].run not in page
 
 
+@pytest.mark.slow
 def test_a_saved_page_has_the_reports_answer_and_refers_to_no_server(client_of, swept, tmp_path):
     client, group = client_of(swept), entries(swept)[0].group
     shown = client.get("/group", query_string={"id": group, "token": "the-token"}).text

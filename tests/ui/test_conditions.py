@@ -15,6 +15,8 @@ from splitbrain.experiments.results.store.marks import note
 from splitbrain.experiments.tools.ui.rows import Row
 from splitbrain.experiments.tools.ui.table.ranking import doubts_about
 
+pytestmark = pytest.mark.costly
+
 
 def shown(client, text, by="run"):
     return html.unescape(client.get("/", query_string={"q": text, "by": by}).text)
@@ -24,6 +26,7 @@ def listed(client, text):
     return set(re.findall(r'id="open-(.*?)"', shown(client, text)))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("text", "condition"),
     [
@@ -53,6 +56,7 @@ def test_the_words_of_a_note_are_still_found(client_of, swept, text):
     assert listed(client_of(swept), text) == {first.run}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("text", "says"),
     [
@@ -81,6 +85,7 @@ def test_the_table_of_designs_names_those_that_match_in_part(client_of, swept_on
     assert "fsync=4ms (1 of 2)" in shown(client_of(swept_once), "raft: availability > 1% AND seed = 1", "variant")
 
 
+@pytest.mark.slow
 def test_a_mistake_is_shown_at_the_field_until_it_is_corrected(visit, swept):
     page = visit(swept, "/?by=run")
     page.fill("#filter", "raft: latency_p50_ms[op=wirte] < 1s")
@@ -159,7 +164,8 @@ def draw_condition(rng, terms, depth=2):
     return f"({first}{word}{second})" if word == " or " or rng.random() < 0.3 else f"{first}{word}{second}", truths
 
 
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(4, 40))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 40))])
 def test_a_condition_selects_the_same_runs_in_the_ui_in_list_and_in_python(client_of, swept_once, seed):
     runs, rng, client = entries(swept_once), random.Random(seed), client_of(swept_once)
     for _ in range(3):

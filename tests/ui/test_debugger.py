@@ -52,6 +52,7 @@ def find_the_forgotten_vote(page):
     assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
+@pytest.mark.slow
 def test_two_leaders_are_elected_with_the_keyboard_and_replayed(visit, tmp_path):
     written(tmp_path / "found", RAFT)
     page = visit(tmp_path, "/debug?file=found/target.yaml")
@@ -71,6 +72,7 @@ def test_two_leaders_are_elected_with_the_keyboard_and_replayed(visit, tmp_path)
     assert "the same run" in splitbrain("replay", *(tmp_path / "played").iterdir()).out
 
 
+@pytest.mark.slow
 def test_a_finding_runs_only_once_trusted_and_shows_its_mistake_on_a_phone(visit, tmp_path):
     written(tmp_path / "found", FORGETFUL)
     page = visit(tmp_path, "/debug?file=found/target.yaml", width=390, scheme="dark")
@@ -84,6 +86,7 @@ def test_a_finding_runs_only_once_trusted_and_shows_its_mistake_on_a_phone(visit
     expect(page.locator(".changed")).to_have_text("vote(10, 7) None")
 
 
+@pytest.mark.costly
 def test_a_report_has_the_same_debugger_and_keeps_text_as_text(chromium, tmp_path):
     order = [step | {"key": MARKUP} if "key" in step else step for step in FORGETFUL["order"]]
     assert splitbrain("report", written(tmp_path, FORGETFUL | {"order": order})).code == 0
@@ -97,7 +100,8 @@ def test_a_report_has_the_same_debugger_and_keeps_text_as_text(chromium, tmp_pat
         assert page.locator("img").count() == 0
 
 
-@pytest.mark.parametrize("endless", ["while True: pass", pytest.param("sum(iter(int, 1))", marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("endless", ["while True: pass", pytest.param("sum(iter(int, 1))", marks=pytest.mark.slow)])
 def test_the_command_opens_a_file_and_ends_its_endless_handler(endless, tmp_path):
     code = (ROOT / "tests/support/paxos.py").read_text()
     code += f"        import os; os.symlink(str(os.getpid()), __file__ + '.pid')\n        {endless}\n"

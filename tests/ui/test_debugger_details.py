@@ -2,8 +2,11 @@
 
 import re
 
+import pytest
 import yaml
 from support.debugging import RAFT, written
+
+pytestmark = pytest.mark.slow
 
 UNMET = """
 name: unmet

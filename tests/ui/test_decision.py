@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from support.command import splitbrain, write
 
 FILE = """\
@@ -15,6 +16,7 @@ expect: [latency_mean_ms < 20ms, stale_reads_share < 90%]
 """
 
 
+@pytest.mark.slow
 def test_the_page_of_a_group_begins_with_the_decision_and_prints_it_on_one_sheet(visit, tmp_path):
     store = tmp_path / "runs"
     group = splitbrain("run", write(tmp_path, FILE), "--json", store=store).document["group"]

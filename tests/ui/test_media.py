@@ -9,6 +9,8 @@ from support.command import ROOT, SMALL, splitbrain, write
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import runner
 
+pytestmark = pytest.mark.costly
+
 RELEASED = ROOT / "tests" / "released" / "3bfab59" / "store"
 PAPER_PX = 980  # the printable width of a sheet that lies on its side
 LISTS = ["/?by=run", "/?by=variant", "/?by=group", "/activity", "/findings"]
@@ -47,6 +49,7 @@ def press_tab_until(page, selector):
     pytest.fail(f"Tab does not reach {selector}")
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("path", LISTS)
 def test_a_list_prints_whole_and_without_its_buttons(visit, mixed, path):
     page = visit(mixed, path, width=PAPER_PX)
@@ -68,6 +71,7 @@ def test_a_printed_list_names_its_filters(visit, swept):
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", LISTS)
 def test_a_list_fits_a_phone_and_the_keyboard_opens_its_first_entry(visit, mixed, path):
     page = visit(mixed, path, width=390)
@@ -80,6 +84,7 @@ def test_a_list_fits_a_phone_and_the_keyboard_opens_its_first_entry(visit, mixed
     assert page.evaluate("document.documentElement.scrollWidth") == 390
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["run", "variant", "group"])
 def test_the_keyboard_chooses_and_sorts_rows(visit, mixed, kind):
     page = visit(mixed, f"/?by={kind}", width=390)
@@ -92,12 +97,14 @@ def test_the_keyboard_chooses_and_sorts_rows(visit, mixed, kind):
     page.wait_for_selector("[aria-sort] #sort-latency_p99_ms:focus")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "width"), [("run", 1280), ("run", 390), ("variant", 700), ("group", 1280)])
 def test_the_sorted_column_is_in_view(visit, mixed, kind, width):
     page = visit(mixed, f"/?by={kind}&{WIDE}&sort=latency_p99_ms", width=width)
     assert page.locator("[aria-sort]").evaluate(IS_UNCOVERED)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "words"), [("ray", "on Ray"), ("interrupted", "interrupted"), ("unreadable", "summary.json")]
 )

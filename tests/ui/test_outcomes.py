@@ -3,6 +3,7 @@
 import html
 import re
 
+import pytest
 from support.command import has_words, splitbrain, write
 
 from splitbrain.experiments.results.store.index import entries
@@ -32,6 +33,7 @@ def screen_of(folder, faults):
     return " ".join(splitbrain("run", write(folder, FILE + VARIANTS + faults), store=folder).out.split())
 
 
+@pytest.mark.costly
 def test_an_outcome_has_the_verdict_and_the_harms_of_the_terminal(client_of, tmp_path):
     screen = screen_of(tmp_path, f"scenarios: {{calm: [], crash: {CRASH}}}")
     ((*verdict, of_one, of_three),) = outcomes(client_of(tmp_path))
@@ -42,6 +44,7 @@ def test_an_outcome_has_the_verdict_and_the_harms_of_the_terminal(client_of, tmp
         assert has_words(screen, text)
 
 
+@pytest.mark.costly
 def test_an_outcome_has_the_verdict_of_the_terminal_and_the_words_of_its_worst_periods(client_of, tmp_path):
     screen = screen_of(tmp_path, f"chaos: {CRASH}")
     ((*verdict, of_one, of_three),) = outcomes(client_of(tmp_path))
@@ -67,6 +70,7 @@ def test_the_menu_of_metrics_leads_with_the_usual_ones_and_keeps_the_others(swep
     assert min(map(names.index, ("uptime", "downtime_ms", "longest_outage_ms"))) > names.index("latency_p99_ms")
 
 
+@pytest.mark.costly
 def test_a_group_shows_the_settings_in_which_those_of_its_experiment_differ(client_of, tmp_path):
     for name, fsync in (("sizes", "1ms"), ("other", "5ms"), ("sizes", "9ms")):
         file = write(tmp_path, FILE.replace("sizes", name) + VARIANTS)

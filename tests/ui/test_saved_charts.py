@@ -9,6 +9,8 @@ from support.command import splitbrain, write
 
 from splitbrain.experiments.results.store.index import entries
 
+pytestmark = pytest.mark.slow
+
 PLAIN = {"svg", "title", "g", "defs", "clipPath", "pattern", "marker", "rect", "line", "path", "circle", "text"}
 HOSTILE = "</text><script>a&b"
 REGIONS = f"""
@@ -85,7 +87,7 @@ def assert_all_charts_are_saved(page):
         assert sum(part["circles"] for part in parts) <= len(named(root, "circle")), name
 
 
-@pytest.mark.parametrize(("width", "scheme"), [(1280, "light"), pytest.param(390, "dark", marks=pytest.mark.long)])
+@pytest.mark.parametrize(("width", "scheme"), [(1280, "light"), pytest.param(390, "dark", marks=pytest.mark.slow)])
 def test_every_chart_of_a_comparison_in_the_ui_is_saved(visit, swept, width, scheme):
     assert_all_charts_are_saved(visit(swept, "/compare?by=variant", width=width, scheme=scheme))
 

@@ -72,6 +72,7 @@ def test_no_file_outside_the_store_is_served(client_of, swept, tmp_path):
     assert "private.yaml" not in client.get("/findings").text
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("part", ["", "summary.json", "history.parquet"])
 def test_a_run_behind_a_link_is_neither_shown_nor_tagged(client_of, swept, tmp_path, part):
     entry, client = entries(swept)[0], client_of(swept)
@@ -93,7 +94,8 @@ def test_a_taken_port_is_an_error_only_if_it_was_asked_for(tmp_path, monkeypatch
     assert "error" in said.document
 
 
-@pytest.mark.parametrize("number", [signal.SIGTERM, pytest.param(signal.SIGINT, marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("number", [signal.SIGTERM, pytest.param(signal.SIGINT, marks=pytest.mark.slow)])
 def test_the_command_prints_its_address_and_serves_until_a_signal(tmp_path, number):
     process = start("ui", "--port", 0, "--no-open", "--json", store=tmp_path / "missing")
     try:

@@ -5,6 +5,8 @@ import re
 import pytest
 from support.command import splitbrain, write
 
+pytestmark = pytest.mark.costly
+
 FILE = """
 name: ranked
 cluster: {regions: {us-east-1: 2, eu-west-1: 1}}
@@ -42,6 +44,7 @@ def shown_order(page):
     return names_in(" ".join(page.locator(".designs tbody th").all_inner_texts()))
 
 
+@pytest.mark.sampled(every=2)
 def test_every_form_has_the_order_and_the_same_verdicts(store, tmp_path):
     sort = ("--sort", "-fsync", "--sort", "w")
     expected = ["1/10ms", "3/10ms", "1/2ms", "3/2ms"]
@@ -80,6 +83,7 @@ def test_an_unknown_key_is_one_error_with_near_names(store, command):
     assert (said.code, said.out, said.err.count("did you mean availability?")) == (2, "", 1)
 
 
+@pytest.mark.slow
 def test_each_heading_of_the_page_sorts_as_its_key_does(store, visit):
     page = visit(store, "/compare?by=group")
     for button in page.locator(".designs button").all():
@@ -90,6 +94,7 @@ def test_each_heading_of_the_page_sorts_as_its_key_does(store, visit):
             assert shown_order(page) == printed_order(store, f"-{name}" if is_descending else name), name
 
 
+@pytest.mark.slow
 def test_a_heading_in_the_ui_sorts_the_designs_and_keeps_the_focus(store, visit):
     page = visit(store, "/?by=variant")
     page.focus("#sort-availability")
@@ -99,6 +104,7 @@ def test_a_heading_in_the_ui_sorts_the_designs_and_keeps_the_focus(store, visit)
         assert shown_order(page) == printed_order(store, key)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["run", "variant"])
 def test_the_headings_stay_in_view(visit, swept, by):
     page = visit(swept, f"/?by={by}")

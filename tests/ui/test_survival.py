@@ -40,6 +40,7 @@ def check_periods_add_up(said, periods):
         assert said.removesuffix(")") in periods
 
 
+@pytest.mark.slow
 def test_each_cell_opens_its_own_run_by_the_keyboard_on_a_phone(visit, store):
     runs = {(one.variant, one.matrix["scenario"]): one for one in entries(store)}
     page = visit(store, f"/group?id={runs['one', 'calm'].group}", width=420)
@@ -62,6 +63,7 @@ def test_each_cell_opens_its_own_run_by_the_keyboard_on_a_phone(visit, store):
     assert page.inner_text(".cell:visible h2") == "one: without a fault"
 
 
+@pytest.mark.slow
 def test_the_report_of_two_groups_opens_with_the_cell_that_changed(chromium, store, tmp_path):
     assert splitbrain("report", "designs~1", "designs", "-o", tmp_path / "page.html", store=store).code == 0
     with chromium.new_page() as page:
@@ -72,12 +74,14 @@ def test_the_report_of_two_groups_opens_with_the_cell_that_changed(chromium, sto
         assert page.locator(".scene .block button").all_inner_texts() == names
 
 
+@pytest.mark.costly
 def test_a_dashboard_opens_with_the_scenario_that_did_most_harm(store, tmp_path):
     pushed = splitbrain("grafana", "push", "designs", "--out", tmp_path, "--json", store=store).document
     variables = json.loads((tmp_path / pushed["dashboards"][0]["file"]).read_text())["templating"]["list"]
     assert [one["current"]["value"] for one in variables if one["name"] == "matrix"] == [["scenario=crash"]]
 
 
+@pytest.mark.slow
 def test_a_numeric_setting_opens_with_its_curve(visit, tmp_path):
     axes = "--over", "cluster.nodes=1,3", "--over", "cluster.fsync=20ms,500us,5ms"
     assert splitbrain("sweep", write(tmp_path, DISK), *axes, store=tmp_path / "runs").code == 0
@@ -88,6 +92,8 @@ def test_a_numeric_setting_opens_with_its_curve(visit, tmp_path):
     assert chart.locator("circle").count() == 6
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("width", "selector"), [(420, "#facets select"), (700, "[data-name=started]")])
 def test_the_menus_and_the_dates_of_the_runs_are_in_the_window(visit, store, width, selector):
     boxes = [one.bounding_box() for one in visit(store, width=width).locator(selector).all()]

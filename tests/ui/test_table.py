@@ -39,6 +39,7 @@ def listed(client, **query):
     return re.findall(r'id="open-(.*?)"', shown(client, **query))
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("text", "count"),
     [
@@ -63,6 +64,7 @@ def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, 
     assert len(listed(client_of(swept_once), q=text)) == count
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -79,6 +81,8 @@ def test_a_wrong_filter_is_explained(client_of, swept_once, text, message):
     assert message in shown(client_of(swept_once), q=text)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("key", ["q", "sort", "page", "by", "metric", "setting", "of", "result", "path"])
 def test_no_value_in_the_address_is_a_bug(client_of, swept_once, key):
     client = client_of(swept_once)
@@ -125,6 +129,7 @@ def test_an_error_with_another_seed_counts_against_a_run():
     assert doubts_about(rows_of(runs[:1], "run"), runs) == {"lucky": "failed with other seeds"}
 
 
+@pytest.mark.slow
 def test_a_run_that_a_resumed_sweep_repeated_does_not_count(client_of, swept):
     run = next(one for one in entries(swept) if one.variant == "raft")
     killed = shutil.copytree(swept / run.folder, swept / "0-killed", ignore=shutil.ignore_patterns("summary.json"))
@@ -156,6 +161,7 @@ def test_several_experiments_are_ranked_only_on_request(client_of, swept_once, a
     assert "answered only 50%" in shown(client, sort="latency_p50_ms")
 
 
+@pytest.mark.costly
 def test_seeds_without_a_value_are_not_hidden(client_of, swept_once, altered):
     del altered[0].metrics["latency_p50_ms"]
     client = client_of(swept_once)
@@ -167,6 +173,7 @@ def starred(page, column):
     return re.findall(rf'class="figure best" data-name="{column}">.*?</span>(.*?)</td>', page)
 
 
+@pytest.mark.costly
 def test_downtime_is_shown_only_on_request_and_with_its_margin(client_of, swept_once):
     client = client_of(swept_once)
     assert 'data-name="total outage"' in shown(client)
@@ -207,12 +214,14 @@ def test_a_starved_run_is_not_ok_as_in_the_terminal(client_of, swept_once, alter
     assert "1 not ok: unknown" in shown(client, by="group")
 
 
+@pytest.mark.costly
 def test_one_setting_is_not_blamed_for_another(client_of, swept_once, altered):
     page = shown(client_of(swept_once), "/compare", pick=[altered[0].run, altered[-1].run])
     assert "raft and dynamo differ in fsync (500us, 4ms)" in page
     assert "may be the cause: system" in page
 
 
+@pytest.mark.costly
 def test_a_comparison_parts_variants_and_says_what_its_lines_lack(client_of, swept, tmp_path):
     splitbrain("run", write(tmp_path, re.sub("(warm_up|chaos):.*", "", SMALL)), "--duration", "20ms", store=swept)
     page = shown(client_of(swept), "/compare", by="group", sides="chosen")
@@ -220,6 +229,7 @@ def test_a_comparison_parts_variants_and_says_what_its_lines_lack(client_of, swe
     assert "no line: 1 of 9" in page
 
 
+@pytest.mark.costly
 def test_a_group_of_ok_runs_may_fail_as_a_whole(client_of, tmp_path):
     text = re.sub("expect:.*", "", SMALL) + "\nvariants: {a: {}, b: {}}\nexpect: [a.operations < b.operations]"
     assert splitbrain("run", write(tmp_path, text), store=tmp_path).code == 1
@@ -227,6 +237,7 @@ def test_a_group_of_ok_runs_may_fail_as_a_whole(client_of, tmp_path):
         assert "an expectation failed" in shown(client_of(tmp_path), path, by="group")
 
 
+@pytest.mark.costly
 def test_damaged_and_removed_runs_are_named_and_the_others_shown(client_of, swept):
     lost_summary, lost_table, removed, *_ = entries(swept)
     (swept / lost_summary.folder / "summary.json").write_text("{")
@@ -241,6 +252,7 @@ def test_damaged_and_removed_runs_are_named_and_the_others_shown(client_of, swep
         assert "of its 8 runs" in page
 
 
+@pytest.mark.costly
 def test_a_run_that_fails_as_expected_is_not_plainly_ok(client_of, swept_once):
     client = client_of(swept_once)
     page = shown(client, "/run", id=(run := listed(client, q="dynamo")[0]))
@@ -248,6 +260,7 @@ def test_a_run_that_fails_as_expected_is_not_plainly_ok(client_of, swept_once):
     assert f'href="/debug?run={run}"' in page
 
 
+@pytest.mark.slow
 def test_own_metrics_are_shown_and_no_own_code_is_executed(client_of, tmp_path):
     mark, store = tmp_path / "executed", tmp_path / "runs"
     code = write(tmp_path, OWN.replace("MARK", repr(str(mark))), "own.py")
@@ -266,7 +279,8 @@ def test_own_metrics_are_shown_and_no_own_code_is_executed(client_of, tmp_path):
     assert not mark.exists()
 
 
-@pytest.mark.parametrize("release", ["8c98307", pytest.param("d2d33dd", marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize("release", ["8c98307", pytest.param("d2d33dd", marks=pytest.mark.slow)])
 def test_runs_of_releases_are_shown(client_of, swept, release):
     shutil.copytree(Path(__file__).parents[1] / "released" / release / "store", swept, dirs_exist_ok=True)
     client = client_of(swept)

@@ -61,12 +61,14 @@ def notes_of(command, target, store):
     return notes
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("command", WHOLE, ids=" ".join)
 @pytest.mark.parametrize(("digest", "notes"), [(None, []), (OTHER_DIGEST, [DIFFERS])], ids=["same", "other"])
 def test_a_whole_rerun_says_exactly_when_it_differs(store, command, digest, notes):
     assert notes_of(command, stored(store, OLD, digest).name, store) == notes
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("command", WHOLE[:3], ids=" ".join)
 def test_a_plan_of_todays_revision_may_differ_too(store, command):
     (note,) = notes_of(command, stored(store, REVISION, OTHER_DIGEST) / "plan.json", store)
@@ -94,6 +96,7 @@ def test_a_group_counts_the_runs_that_differ(store):
     assert f"in 1 of 2 runs, {DIFFERS}" in " ".join(splitbrain("run", group, "--jobs", 1, store=store).err.split())
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("digest", [None, OTHER_DIGEST], ids=["same", "other"])
 def test_the_debugger_says_exactly_when_it_differs(store, digest):
     with session_of(stored(store, OLD, digest) / "plan.json") as session:

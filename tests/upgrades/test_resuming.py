@@ -67,6 +67,7 @@ def test_a_hunt_resumes_with_another_description(tmp_path):
     assert splitbrain(*HUNT, file, "--runs", 1, store=tmp_path).document["runs"] == 2
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("file", [PINNED, UNPINNED], ids=["pinned", "unpinned"])
 @pytest.mark.parametrize("is_finished", [False, True])
 def test_a_sweep_of_another_revision_starts_anew(store, file, is_finished):
@@ -81,6 +82,7 @@ def test_a_sweep_of_another_revision_starts_anew(store, file, is_finished):
     assert before.items() < results_in(store).items()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "command", [SWEEP, ("run", "--set", "scenarios=common", "--scenario", "own")], ids=["sweep", "scenarios"]
 )

@@ -6,6 +6,8 @@ import splitbrain
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.run.trial import try_document
 
+pytestmark = pytest.mark.costly
+
 SEEDS = (1, 2, 3)
 
 

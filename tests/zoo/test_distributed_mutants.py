@@ -85,12 +85,15 @@ def test_a_rare_order_of_messages_catches_it(mutant: str) -> None:
     assert left[0] == money != left[1]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("system", "mutant"), TRIALS)
 def test_a_mutant_is_caught(system: str, mutant: str) -> None:
     wrong = {"accounts" if system == "accounts" else "coordinator": MUTANTS[system][mutant]}
     assert any(accused(TRIALS[system, mutant], seed, **wrong) for seed in range(SEEDS))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("trial", [COMMITS, SAGAS, SAGAS_OF_THREE, HASTY_SAGAS], ids=str)
 @pytest.mark.sampled(every=4)
 def test_the_right_code_is_never_accused(trial: Trial) -> None:
@@ -98,7 +101,7 @@ def test_the_right_code_is_never_accused(trial: Trial) -> None:
         assert accused(trial, seed) == [], f"seed {seed}"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("file", ["hunt-two-phase-commit", "hunt-saga", "hunt-events"])
 def test_a_hunt_never_accuses_the_right_code(file: str) -> None:
     progress = Progress(first=31)

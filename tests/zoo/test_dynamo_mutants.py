@@ -97,6 +97,7 @@ def accused(seed: int, trap: Trap, kind: type[Actor]) -> list[str]:
     return complaints(run, trap.promises)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", sorted(MUTANTS["dynamo"].keys() - MEMBERS.keys() - MOVES.keys()))
 @pytest.mark.sampled(every=4)
 def test_a_storm_catches_it(mutant: str) -> None:
@@ -105,6 +106,7 @@ def test_a_storm_catches_it(mutant: str) -> None:
     assert any(found.startswith(trap.broken) for told in storms for found in told), f"{PATIENCE} storms in vain"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", sorted(TRAPS))
 @pytest.mark.sampled(every=8)
 def test_the_right_code_is_never_accused_in_its_storms(mutant: str) -> None:

@@ -11,6 +11,8 @@ from splitbrain.experiments.tools.search.hunt.hunting import read_target
 from splitbrain.experiments.tools.search.hunt.progress import Progress
 from splitbrain.experiments.tools.search.hunt.search import search
 
+pytestmark = pytest.mark.costly
+
 CAUGHT_BY = {
     ("store", "version-of-the-disk"): "streams of events",
     ("store", "snapshot-off-by-one"): "ledger",
@@ -28,6 +30,7 @@ def test_every_mutant_is_on_trial() -> None:
     assert set(CAUGHT_BY) == there
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("place", "mutant"), CAUGHT_BY)
 def test_a_mutant_is_caught(place: str, mutant: str) -> None:
     wrong = {"mutant": mutant}
@@ -56,7 +59,7 @@ def test_a_read_model_that_waits_for_events_holds_no_worker_of_the_store() -> No
     assert not try_document(document, with_digest=False).violated
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_hunt_never_accuses_the_right_code() -> None:
     progress = Progress(first=31)
     search(read_target(CATALOG / "hunt-event-store.yaml"), progress, Effort(runs=10), lambda _: None)

@@ -36,6 +36,7 @@ def right_and(mutant: str) -> Callable[..., None]:
     return pytest.mark.parametrize(("kind", "fails"), [(MultiRaft, False), (ZOO[mutant], True)], ids=["right", mutant])
 
 
+@pytest.mark.costly
 @right_and("leaves-others-in-error")
 def test_all_ranges_are_found_after_mergers_and_a_restart_of_all_servers(kind: type[Actor], fails: bool) -> None:
     """Their directories begin anew, with groups that were merged into others long ago."""
@@ -60,6 +61,7 @@ def test_a_closed_group_offers_its_range_until_its_neighbour_has_a_leader_again(
     assert (0 not in held) is fails
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("kind", "pre_vote", "fails"),
     [(MultiRaft, True, False), (MultiRaft, False, False), (ZOO["leader-alone-dismisses"], True, True)],

@@ -30,12 +30,14 @@ def found_after(system: str, mutant: str, *, first: int, runs: int) -> int | Non
     return progress.found[0].seed - first + 1 if progress.found else None
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("system", "mutant"), EASY)
 @pytest.mark.sampled(every=3)
 def test_a_hunt_catches_it(system: str, mutant: str) -> None:
     assert found_after(system, mutant, first=11, runs=PATIENCE)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("system", HUNTED)
 @pytest.mark.sampled(every=4)
 def test_the_right_code_is_never_accused(system: str) -> None:
@@ -46,7 +48,7 @@ def test_the_right_code_is_never_accused(system: str) -> None:
     assert not progress.lost
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(0)
 @pytest.mark.parametrize(("system", "mutant"), [(system, name) for system in HUNTED for name in huntable(system)])
 @pytest.mark.parametrize("start", range(STARTS))

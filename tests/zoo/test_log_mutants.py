@@ -16,6 +16,7 @@ another one, by hunt-broker or hunt-worker.
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", RUNS)
 @pytest.mark.sampled(every=4)
 def test_a_run_shows_it_and_the_right_code_passes(mutant) -> None:

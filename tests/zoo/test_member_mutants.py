@@ -148,6 +148,7 @@ def test_a_hint_lives_for_its_lifetime_though_an_older_write_had_its_place(kind:
     assert (actor.hinted("k1") is None) is loses
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("away", [Crash, Pause])
 @pytest.mark.parametrize(("kind", "resurrects"), [(Dynamo, False), (ZOO["trusts-old-ring"], True)])
 @pytest.mark.sampled(every=4)
@@ -207,6 +208,7 @@ def test_a_change_begins_anew_when_another_one_ends(kind: type[Actor], begins_an
     assert actor.moved == ([] if begins_anew else [gainer])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "loses"), [(Dynamo, False), (ZOO["reports-before-fetching"], True)])
 def test_a_change_that_follows_another_at_once_moves_its_keys(kind: type[Actor], loses: bool) -> None:
     """Each key has one replica. The second newcomer still has a timer of the first change."""
@@ -254,6 +256,7 @@ def test_a_change_waits_until_the_other_has_given_way(kind: type[Actor], place: 
     assert actor.record_of(0).place == place
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["waits-for-no-gainer"], False)])
 def test_a_node_that_dies_while_it_leaves_is_removed_though_no_key_moves(kind: type[Actor], ends: bool) -> None:
     """Each of the three servers has all keys. The dead one is started again only after the last second."""
@@ -261,6 +264,7 @@ def test_a_node_that_dies_while_it_leaves_is_removed_though_no_key_moves(kind: t
     assert any(one.time_ns < 9 * SECOND for one in of_kinds(run.recording.events, CommandDone)) is ends
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "ends"), [(Dynamo, True), (ZOO["asks-the-removed"], False)])
 @pytest.mark.parametrize("before", [(), (add(2000, "n5"),)])
 def test_a_dead_owner_of_two_is_removed(kind: type[Actor], ends: bool, before: tuple[Line, ...]) -> None:
@@ -280,6 +284,7 @@ def test_any_server_sends_an_open_command_again(kind: type[Actor], receivers: li
     assert [to for to, _ in node.sent(ChangeMembers)] == receivers
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["done-for-good"], False)])
 def test_a_member_that_is_to_stay_comes_back_if_it_was_removed_meanwhile(kind: type[Actor], stays: bool) -> None:
     """n2 is cut off when it reports that it stays; the others have removed it as dead by then."""
@@ -309,6 +314,7 @@ def test_a_node_that_was_leaving_has_left_though_another_joins_at_its_seat(kind:
     assert actor.changers() == changers
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["learns-no-commands"], False)])
 def test_the_first_server_does_not_remove_a_dead_member_by_an_outdated_command(kind: type[Actor], stays: bool) -> None:
     run = tell(*STORIES["the first server misses that a removal was taken back, and that member dies"].steps, kind=kind)
@@ -316,6 +322,7 @@ def test_the_first_server_does_not_remove_a_dead_member_by_an_outdated_command(k
     assert commands(run.recording, within_ns=7 * SECOND).valid  # the servers had less time than this together
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "stays"), [(Dynamo, True), (ZOO["ignores-refusals"], False)])
 def test_a_refused_removal_is_not_carried_out_when_its_server_dies_later(kind: type[Actor], stays: bool) -> None:
     steps = remove(1000, "n1"), add(2000, "n2"), crash(6000, "n1", lasts=4000)
@@ -332,6 +339,7 @@ def test_the_last_two_members_do_not_leave_at_once(kind: type[Actor], staying: i
     assert sum(map(run.actor(0).is_member, (0, 1))) == staying
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("mutant", "steps", "settings"),
     [
@@ -364,6 +372,7 @@ def test_acknowledged_writes_are_missed(mutant: str, steps: tuple[Line, ...], se
     assert complaints(wrong, ("writes-kept", "writes-visible")) != []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("mutant", "name"),
     [

@@ -25,6 +25,7 @@ def cut(at: int, name: str, lasts: int) -> Line:
     return Line(at, "partition", {"isolate": (name,)}, lasts)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("mutant", "steps", "settings"),
     [
@@ -51,6 +52,7 @@ def test_a_write_is_lost_or_a_delete_undone(mutant: str, steps: tuple[Line, ...]
     assert not fails(Dynamo, next(seed for seed in range(30) if fails(MOVES[mutant], seed)))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("mutant", "violated"), [(None, False), ("ignores-regions", True)])
 def test_a_replica_that_moves_to_another_region_has_what_a_quorum_had(mutant: str | None, violated: bool) -> None:
     levels = {"n": 3, "spread": "regions", "quorum": "strict", "r": "local-quorum", "w": "each-quorum", "spares": 1}

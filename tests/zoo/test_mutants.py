@@ -19,6 +19,8 @@ from splitbrain.experiments.define.spec.models import file_model
 from splitbrain.experiments.define.spec.warning_checks import idle_mutant
 from splitbrain.experiments.run.trial import try_document
 
+pytestmark = pytest.mark.costly
+
 LONG_CUTS = Climate(("isolate", "halves"), faults=8, longest_ns=1500 * MS, rtt_ns=2 * MS)
 CUTS_AND_CRASHES = Climate(("isolate", "crash"), faults=8, longest_ns=1500 * MS, rtt_ns=2 * MS)
 # Two candidates in one term, and a voter that is back between their requests: short crashes and long trips.
@@ -36,7 +38,7 @@ BESIDE = 30  # of them that the right code goes through too
 
 
 SOON = ["commit-without-majority", "no-log-freshness"]
-LATE = [pytest.param("vote-not-persisted", marks=pytest.mark.long)]  # after hundreds of storms; it has a story too
+LATE = [pytest.param("vote-not-persisted", marks=pytest.mark.slow)]  # after hundreds of storms; it has a story too
 
 
 @pytest.mark.parametrize("mutant", SOON + LATE)

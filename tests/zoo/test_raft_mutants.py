@@ -7,6 +7,7 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.chaos.zoo.raft import RAFT
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", RAFT)
 def test_its_story_catches_it(mutant):
     story, accusation = CAUGHT_BY[mutant]
@@ -14,6 +15,7 @@ def test_its_story_catches_it(mutant):
         story(RAFT[mutant])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("story", dict.fromkeys(story for story, _ in CAUGHT_BY.values()), ids=lambda s: s.__name__)
 def test_the_right_code_comes_through(story):
     story(Raft)

@@ -23,6 +23,8 @@ def test_every_mutant_is_on_trial() -> None:
     assert set(SETTINGS) == {(system, mutant) for system in ("carts", "typed-replica") for mutant in MUTANTS[system]}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("system", "mutant"), SETTINGS)
 def test_it_is_caught_where_the_right_store_passes(system: str, mutant: str) -> None:
     settings = SETTINGS[system, mutant]

@@ -6,6 +6,8 @@ from support.stores.standbys import file_of
 import splitbrain
 from splitbrain.chaos.zoo import MUTANTS
 
+pytestmark = pytest.mark.costly
+
 PATIENCE = 12  # storms
 BESIDE = 4
 WRITES = {"register": {"clients": 60, "rate": "150/s", "timeout": "300ms", "mix": {"write": "100%"}}}

@@ -79,6 +79,7 @@ def test_every_mutant_is_on_trial() -> None:
     assert {*TRIALS, *CUT_OFF} == ZOO.keys()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", TRIALS)
 @pytest.mark.sampled(every=8)
 def test_a_mutant_is_caught_and_the_right_code_is_not(mutant: str) -> None:
@@ -91,6 +92,7 @@ CUT_OFF = {"told-at-once": 0.5, "reads-unconfirmed": 0.0}
 """Mutant -> the share of writes of those that still ask a leader who was replaced unawares."""
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", CUT_OFF)
 @pytest.mark.sampled(every=2)
 def test_a_leader_that_is_cut_off_is_caught_where_it_answers(mutant: str) -> None:

@@ -10,6 +10,7 @@ from splitbrain.actors.clocks.hybrid import FarAhead, HybridClock, Stamp
 from splitbrain.actors.settings import MS
 
 
+@pytest.mark.costly
 @given(STORIES)
 def test_a_stamp_is_larger_than_those_of_all_causes(story):
     events = told(story, HybridClock)
@@ -25,6 +26,7 @@ def test_its_time_is_the_latest_that_any_cause_had_read(story):
         assert event.stamp.time_ns == max([event.time_ns, *(events[cause].time_ns for cause in event.causes)])
 
 
+@pytest.mark.costly
 @given(STORIES)
 def test_its_counter_is_bounded_by_the_causes_at_that_time(story):
     events = told(story, HybridClock)

@@ -2,6 +2,7 @@
 
 from functools import partial
 
+import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 from support.dynamo.alone import mark, receivers, server, version
@@ -21,6 +22,7 @@ def test_a_poll_round_runs_as_many_lines_in_a_larger_cluster():
     assert small == large
 
 
+@pytest.mark.costly
 @given(st.lists(st.none() | st.integers(0, 3), min_size=12, max_size=12), st.sets(st.integers(0, 11)))
 def test_a_round_polls_the_healthy_servers_with_the_oldest_requests(times_ns, down):
     actor, node = server(servers=12)
@@ -53,6 +55,7 @@ STEPS = st.one_of(
 HINTS = [("hint", peer, "a", 0) for peer in range(4)]
 
 
+@pytest.mark.costly
 @given(st.lists(STEPS, max_size=20))
 @example([*HINTS, ("wait",), ("away",), ("move", 0, LEFT), ("move", 1, LEFT), ("move", 2, LEFT), ("back",)])
 @example([*HINTS, ("save",), *[("wait",)] * 4, ("restore",)])

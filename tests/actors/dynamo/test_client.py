@@ -13,6 +13,7 @@ from splitbrain.actors.workload import Call, Retry
 from splitbrain.experiments.run.trial import try_document
 
 
+@pytest.mark.costly
 def test_a_client_that_comes_once_reads_a_key_writes_it_and_is_gone(tmp_path):
     """So a vector that counts clients has an entry for each write."""
     spec = {
@@ -32,6 +33,7 @@ def test_a_client_that_comes_once_reads_a_key_writes_it_and_is_gone(tmp_path):
     assert run.metrics["vector_entries_mean"] > 20
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("blind", [False, True])
 @pytest.mark.parametrize(("conflicts", "left"), [("vv-merged", 21), ("dvv", 2), ("dvvset", 2)])
 def test_writes_in_turns_all_stay_as_siblings_unless_they_have_dots(tmp_path, conflicts, left, blind):
@@ -48,6 +50,7 @@ def test_writes_in_turns_all_stay_as_siblings_unless_they_have_dots(tmp_path, co
     assert sorted(history[-1].result) == written[-left:]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("conflicts", ["dvv", "dvvset", "vv-merged", "lww", "vv-server"])
 def test_a_set_loses_no_add_if_siblings_are_kept(conflicts):
     """A duplicate of the get's answer must not acknowledge an add whose put is lost."""

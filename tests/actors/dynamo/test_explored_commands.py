@@ -20,7 +20,7 @@ def explored(folder, script, cluster, bounds):
     return search, search.run()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("script", "cluster", "bounds"),
     [
@@ -38,6 +38,7 @@ def test_the_ring_settles_after_every_order(tmp_path, script, cluster, bounds):
     assert (stop, search.unconfirmed, search.unjudged) == ("finished", 0, 0), search.failure
 
 
+@pytest.mark.costly
 def test_a_ring_to_which_nobody_returns_is_found_empty(tmp_path):
     search, _ = explored(tmp_path, REMOVE_EACH_OTHER, {"servers": 2, "n": 2, "kind": "NeverReturns"}, {})
     subject, steps = search.space.target.subject, search.failure.steps

@@ -40,6 +40,7 @@ def diverged(recording, until_s):
     return [key for key, marks in copies.items() if len(marks) != 3 or len(set(marks.values())) > 1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(20))
 def test_a_repair_leaves_three_equal_copies_of_each_key(seed):
     draws = Random(seed)
@@ -59,6 +60,7 @@ def test_a_repair_leaves_three_equal_copies_of_each_key(seed):
     assert not list(undone_commands(recording))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("step", "why"),
     [
@@ -90,6 +92,7 @@ def test_a_step_can_wait_for_a_repair_and_hit_its_server():
     assert (kill.fault, kill.nodes, kill.injected_ns) == ("kill", (done.node,), done.time_ns)
 
 
+@pytest.mark.costly
 def test_a_repair_delays_requests_only_as_the_processor_dictates():
     """The 64 sessions each have one message open, so a request waits for at most 64 at each of its three hops."""
 

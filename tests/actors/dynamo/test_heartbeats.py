@@ -120,6 +120,7 @@ def test_after_a_restart_only_the_peers_that_echo_stay_up():
     assert list(filter(actor.is_up, actor.others)) == [B]
 
 
+@pytest.mark.costly
 @given(st.lists(st.integers(0, 3 * SECOND), max_size=20), st.floats(0.01, 12), st.integers(1, SECOND))
 def test_a_peer_is_silent_exactly_while_phi_is_above_the_threshold(gaps_ns, threshold, offset_ns):
     gossip = HeartbeatGossip.begin([B], SECOND, 0, is_restart=False)

@@ -89,6 +89,7 @@ def lost_ages_ns(fault, sync_every):
     return [2500 * MS - op.return_ns for op in lost]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("fault", "most_ns"), [("kill", 100 * MS), ("power_loss", 2 * SECOND)])
 def test_a_kill_loses_the_writes_since_the_last_flush_and_a_power_loss_since_the_last_sync(fault, most_ns):
     assert most_ns / 20 < max(lost_ages_ns({fault: {"nodes": "n1"}}, "2s")) <= most_ns + MS
@@ -98,6 +99,7 @@ def test_a_power_loss_keeps_nothing_of_a_log_that_was_never_synced():
     assert max(lost_ages_ns({"power_loss": {"nodes": "n1"}}, "1000h")) > 2400 * MS
 
 
+@pytest.mark.costly
 def test_no_write_is_lost_in_a_planned_stop_or_without_periodic_syncs():
     assert not lost_ages_ns({"kill": {"nodes": "n1", "grace": "50ms"}}, "2s")
     assert not lost_ages_ns({"power_loss": {"nodes": "n1"}}, "0s")
@@ -278,6 +280,7 @@ def test_a_restarted_server_marks_those_as_down_that_do_not_reply_within_a_perio
     assert 4 <= down_s <= 5
 
 
+@pytest.mark.costly
 def test_a_restarted_server_refuses_clients_for_its_start_delay():
     chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": "all"}}]
     history = recording(chaos, 4, workload={"rate": "100/s"}, start_delay="700ms").history
@@ -285,6 +288,7 @@ def test_a_restarted_server_refuses_clients_for_its_start_delay():
     assert 2700 * MS < first_ns < 2800 * MS
 
 
+@pytest.mark.costly
 def test_while_gossip_settles_a_server_is_up_for_its_peers_but_refuses_clients():
     chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": "all"}}]
     history = recording(chaos, 5, workload={"rate": "100/s"}, start_delay="1s", gossip_settle="1s").history
@@ -302,6 +306,7 @@ def test_a_probe_from_before_a_planned_restart_makes_no_suspect():
     assert not any(change.health == "suspect" and change.incarnation for change in changes)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("others", "ready_s"),
     [({"nodes": "n2"}, 3), ({"nodes": ["n2", "n3"]}, 3 + 7)],
@@ -328,6 +333,7 @@ def test_a_stamped_write_moves_on_from_a_starting_server_but_never_fails_for_cer
 # expiry
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("jump", "failing"),
     [("500ms", set()), ("1500ms", {"write"}), ("1min", {"read", "write"}), ("1h", set())],
@@ -365,6 +371,7 @@ def test_a_read_at_each_quorum_queries_a_majority_of_each_region_and_no_more(nea
 # stops and reconnections
 
 
+@pytest.mark.costly
 def test_a_server_is_down_for_its_peers_from_the_start_of_its_drain_to_the_end_of_its_start_delay():
     chaos = [{"at": "2s", "rolling_restart": {"nodes": "n1", "down": "1s"}}]
     recorded = recording(chaos, 11, r="all", clients="pinned", stop_delay="3s", start_delay="2s")
@@ -384,6 +391,7 @@ def writes_around_an_outage(fault, reconnect_every):
     return [op for op in history if op.outcome == "ok" and op.invoke_ns > SECOND]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("reconnect_every", "sent_s", "done_s"), [("0s", 5.2, 5.2), ("500ms", 4.5, 5.5)])
 def test_writes_for_a_killed_server_wait_for_the_next_attempt_to_connect(reconnect_every, sent_s, done_s):
     writes = writes_around_an_outage("kill", reconnect_every)

@@ -67,6 +67,7 @@ STORIES: dict[str, tuple[str, tuple[Line, ...], dict[str, Any]]] = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("story", STORIES)
 @pytest.mark.sampled(every=4)
 def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
@@ -106,8 +107,8 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
     assert [member.node for member in spare.ring.members] == [1]
 
 
-@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.long), 2])
-@pytest.mark.long
+@pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.slow), 2])
+@pytest.mark.slow
 def test_a_member_that_missed_a_leave_does_not_stall_the_join_at_that_seat(seed: int) -> None:
     """n3 hears of the join first, and takes it for a replacement. By this layout it has to fetch for the join."""
     steps = (Line(1000, "partition", {"isolate": ("n3", "n8")}, 4000), remove(1100, "n2"), replace(4000, "n2", "n8"))
@@ -130,6 +131,7 @@ def test_only_the_joining_node_can_tell_that_its_seat_was_left(me: int, sender: 
     assert (actor.record_of(1).place == LEFT) == believed
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", [None, "one-source-will-do"])
 def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources(mutant: str | None) -> None:
     """Only the owner that has missed writes is up when the new one begins to fetch."""

@@ -41,6 +41,7 @@ def test_each_region_has_its_replicas_and_others_make_up_for_a_small_one(regions
         assert set(owners).isdisjoint(ring.stand_ins(partition))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("w", "works"), [("local-quorum", True), ("quorum", True), ("each-quorum", False), (4, False)])
 def test_no_fallback_node_counts_for_another_region(tmp_path, w, works):
     (run,) = splitbrain.run(file_of({"crash": {"nodes": "eu"}}, w=w), store=tmp_path).runs

@@ -78,6 +78,7 @@ def test_a_node_that_replaces_another_takes_over_its_seat_and_nothing_else_moves
         assert after.owners(partition) == tuple(7 if node == 4 else node for node in before.owners(partition))
 
 
+@pytest.mark.costly
 @given(key=st.text(max_size=12), partitions=st.integers(1, 300))
 def test_every_key_has_a_partition(key: str, partitions: int) -> None:
     for partitioner in ("ring", "hash", "range"):

@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.checkers.internal.commands import commands
 from splitbrain.experiments.measure.recording import of_kinds
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(first, first + 100) for first in range(0, 5000, 100)], ids=str)
 def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
     for seed in seeds:
@@ -26,6 +26,7 @@ def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(see
         assert list(disorders(lines, run)) == [], (seed, lines, settings)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", STORIES)
 @pytest.mark.sampled(every=8)
 def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
@@ -36,6 +37,7 @@ def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
     assert complaints(run, ENDS) == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("steps", "members_then"),
     [
@@ -63,6 +65,7 @@ def test_the_only_owner_of_keys_is_not_removed_while_it_is_dead(step: Line) -> N
     assert said.endswith("was refused: n2 is dead, and no other server has some of its keys")
 
 
+@pytest.mark.costly
 def test_a_command_is_done_only_when_it_holds() -> None:
     """n5 fetches its keys first, which it may not begin before all have heard of it."""
     run = tell(*STORIES["a node is asked to join while it is down"].steps)
@@ -84,6 +87,7 @@ def test_the_ends_that_a_crash_held_back_are_reported_after_the_restart() -> Non
     assert ends == [CommandDone(0), CommandRefused(1, "n1 is the only member")]
 
 
+@pytest.mark.costly
 def test_a_server_that_comes_back_hears_of_later_commands_before_it_acts() -> None:
     """n1 has missed that n3 is to stay, and n3 is dead by the time it is back."""
     steps = remove(2000, "n3"), crash(2100, "n1", lasts=14000), add(2200, "n3"), crash(6000, "n3", lasts=18000)
@@ -91,6 +95,7 @@ def test_a_server_that_comes_back_hears_of_later_commands_before_it_acts() -> No
     assert [seen.event.place for seen in of_kinds(run.recording.events, PlaceChanged)] == ["leaving", "normal"]
 
 
+@pytest.mark.costly
 def test_a_refused_replacement_of_a_dead_member_holds_up_no_other_change() -> None:
     run = tell(crash(1000, "n2"), replace(4000, "n2", "n3"), add(6000, "n5"), seconds=12)
     assert any(seen.time_ns < 11 * SECOND for seen in of_kinds(run.recording.events, CommandDone))
@@ -109,12 +114,14 @@ def test_a_replaced_server_that_has_joined_again_leaves_by_itself() -> None:
     assert PlaceChanged("leaving") in node.emitted()
 
 
+@pytest.mark.costly
 def test_the_only_member_waits_with_leave_after() -> None:
     run = tell(remove(1000, "n2"), servers=2, spares=0, n=2, leavers=1, leave_after_ns=4 * SECOND, seconds=7)
     assert members(run) == {"n1": 1}
     assert run.actor(0).is_member(0)
 
 
+@pytest.mark.costly
 def test_a_command_that_was_done_on_one_side_and_refused_on_the_other_ends() -> None:
     """n1, cut off, has not heard that n3 joined. Were the removal still open, n3 would be removed in its crash."""
     cut = Line(3000, "partition", {"isolate": ("n1",)}, 7000)

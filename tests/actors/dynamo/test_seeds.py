@@ -129,6 +129,7 @@ def test_a_server_that_learns_late_of_a_change_asks_all_peers():
 # whole runs
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("servers", [12, 30])
 def test_the_requests_of_a_restarted_rack_grow_only_with_its_servers(servers):
     sent, send = Counter(), TcpTransport.send
@@ -145,6 +146,7 @@ def test_the_requests_of_a_restarted_rack_grow_only_with_its_servers(servers):
     assert requests <= sent[Exchange] <= 2 * requests + 2 * servers  # with replies, and the gossip of a second
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("settings", "down", "ready_s"),
     [
@@ -196,6 +198,7 @@ STORIES = {  # the steps, the members at the end, and a mutant that brings delet
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("story", STORIES)
 @pytest.mark.sampled(every=2)
 def test_a_server_that_was_removed_while_away_brings_no_deleted_value_back(story):
@@ -219,7 +222,8 @@ def test_a_server_that_was_removed_while_away_brings_no_deleted_value_back(story
     assert complaints(wrong, ("deletes-final",))
 
 
-@pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 200), marks=pytest.mark.long)], ids=str)
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 200), marks=pytest.mark.slow)], ids=str)
 def test_after_any_commands_and_outages_a_large_ring_is_as_the_last_commands_say(seeds):
     for seed in seeds:
         lines, settings, storm = drawn_run(seed, sizes=LARGE)

@@ -112,6 +112,7 @@ def test_reads_alone_move_away_from_a_silent_replica_and_back():
     assert receivers(node, ReadReplica) == [OWNERS[0], OWNERS[1], OWNERS[1], OWNERS[0]]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("cluster", "settings", "killed"),
     [

@@ -37,6 +37,7 @@ ALL_REMOVED: dict[str, tuple[int, tuple[Line, ...]]] = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", WRONGLY_REFUSED)
 def test_a_live_member_goes_although_a_cut_off_server_has_refused_to_remove_it_as_dead(name: str) -> None:
     story: dict[str, Any] = {"servers": 5, "spares": 1, "n": 1, "seconds": 18, "workload": FEW, "anti_entropy": "none"}
@@ -62,12 +63,14 @@ def test_two_members_that_refuse_their_removal_for_each_others_death_take_it_up_
     assert members(run) == {"n3": 3}
 
 
+@pytest.mark.costly
 def test_a_successor_that_has_missed_the_join_of_its_predecessor_withdraws_its_refusal() -> None:
     run = tell(cut(1000, "n6", lasts=6000), add(1200, "n5"), replace(5000, "n5", "n6"), seconds=12, workload=FEW)
     assert members(run) == FOUR | {"n6": 5}
     assert undone(run) == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", ALL_REMOVED)
 def test_if_each_side_removes_the_other_one_member_stays_with_the_writes_of_both(name: str) -> None:
     servers, steps = ALL_REMOVED[name]
@@ -118,7 +121,8 @@ def test_an_empty_ring_takes_no_write_until_its_last_member_has_returned() -> No
     assert server.record_of(0).place == NORMAL
 
 
-@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 3000), marks=pytest.mark.long)], ids=str)
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 3000), marks=pytest.mark.slow)], ids=str)
 def test_after_any_commands_during_a_partition_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
     for seed in seeds:
         lines, settings, run = split_run(seed)

@@ -8,6 +8,8 @@ from support.dynamo.storms import PROMISES, STRICT_PROMISES, Weather, complaints
 from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.settings import MS, SECOND
 
+pytestmark = pytest.mark.costly
+
 STRICT = {"quorum": "strict"}
 CONFIGURATIONS: dict[str, tuple[dict[str, Any], tuple[str, ...]]] = {
     "strict quorums": (STRICT, STRICT_PROMISES),
@@ -65,7 +67,7 @@ def test_it_keeps_its_promises_in_storms(name: str) -> None:
         assert complaints(run, promises) == [], f"seed {seed}"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("name", CONFIGURATIONS)
 def test_it_keeps_its_promises_in_many_storms(name: str) -> None:
     changes, promises = CONFIGURATIONS[name]

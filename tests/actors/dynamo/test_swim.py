@@ -181,6 +181,7 @@ def test_under_loss_the_living_are_not_expelled_for_good() -> None:
     assert verdict.valid is not False, verdict.reason
 
 
+@pytest.mark.costly
 def test_the_cost_of_a_node_does_not_grow_with_the_cluster() -> None:
     def messages_a_node(servers: int) -> float:
         return run_swim(servers, duration_ns=5 * SECOND).loop.sent / servers
@@ -189,7 +190,7 @@ def test_the_cost_of_a_node_does_not_grow_with_the_cluster() -> None:
     assert messages_a_node(60) < 1.2 * messages_a_node(10)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_thousand_nodes_know_of_a_death() -> None:
     steps = (Step("crash", Crash(nodes=("n500",)), 2 * SECOND, None, None),)
     run = run_swim(1000, steps, duration_ns=20 * SECOND)

@@ -20,6 +20,8 @@ from splitbrain.experiments.measure.workloads.append import Append
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.trial import try_document
 
+pytestmark = pytest.mark.costly
+
 FILE = {
     "name": "groups",
     "cluster": {"nodes": 5, "latency": "lan"},
@@ -43,7 +45,7 @@ def test_ranges_cover_every_place_once_and_give_each_server_its_share(groups, re
     assert max(held.values()) - min(held[server] for server in range(servers)) <= replicas
 
 
-@pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.long), 2, 3])
+@pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.slow), 2, 3])
 @pytest.mark.sampled(every=3)
 def test_each_group_is_a_raft_whatever_fails(seed):
     """Restarts sooner than anybody notices, doubled and overtaken messages, cuts: with snapshots all the time."""
@@ -139,6 +141,7 @@ def test_idle_groups_cost_nothing_but_one_life_sign_between_two_servers(tmp_path
     assert sent[60, True] < 0.2 * sent[60, False]
 
 
+@pytest.mark.slow
 def test_renewals_of_stale_reads_keep_no_group_awake(tmp_path):
     quiet = {"append": {"clients": 1, "rate": "1/s", "keys": 1}}
     sent = {

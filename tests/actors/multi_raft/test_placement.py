@@ -18,6 +18,8 @@ from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.fabric import ActorSpec
 
+pytestmark = pytest.mark.costly
+
 REGIONS = ("us-east-1", "us-east-2", "ca-central-1", "us-west-2")
 CLUSTERS = st.lists(st.sampled_from(REGIONS), min_size=5, max_size=11)
 GROUPS = 9
@@ -84,6 +86,7 @@ def moves(regions, dead, **settings):
     return [(change.group, change.event.configuration.voters) for change in changes]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_no_replacement_or_rebalancing_gives_a_region_a_majority(seed):
     rng = Random(seed)

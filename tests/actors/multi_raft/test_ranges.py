@@ -106,6 +106,7 @@ WRONG = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", WRONG)
 @pytest.mark.sampled(every=4)
 def test_a_wrong_one_is_caught(mutant):

@@ -41,6 +41,7 @@ def with_and_without_referrals(fault, **keys):
         return referring, run(fault, **keys).metrics
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("choose", ["auto", "leader", "session"])
 @pytest.mark.parametrize("fault", [BRIDGE, {"partition": {"isolate": "n1"}}, {"partition": {"isolate": ["n1", "n2"]}}])
 def test_clients_that_reach_every_server_are_served_through_any_cut(fault, choose):
@@ -51,6 +52,7 @@ def test_forwarding_keeps_the_command_at_the_server():
     assert run(BRIDGE, settings={"forward": True}).metrics["availability"] < 0.9
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["crash", "kill", "pause"])
 @pytest.mark.parametrize("servers", [["n1"], ["n1", "n2"]])
 def test_dead_servers_cost_no_more_answers_than_without_referrals(fault, servers):

@@ -51,6 +51,7 @@ def try_follow_up(now, target, **how):
         return None
 
 
+@pytest.mark.costly
 @given(configurations(), targets(), st.booleans())
 def test_quorums_of_two_configurations_in_a_row_overlap(now, target, joint):
     """Figures 10 and 11; thesis, figure 4.3: no two majorities without a common server, at no moment of a change."""
@@ -70,6 +71,7 @@ def test_a_change_ends_at_its_target(now, target, joint):
     assert last.serial > now.serial
 
 
+@pytest.mark.costly
 @given(configurations(), targets())
 def test_only_a_change_of_one_voter_is_made_without_joint_consensus(now, target):
     """Thesis §4.1."""

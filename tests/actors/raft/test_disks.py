@@ -41,6 +41,7 @@ def of(ended: Run, kind: type) -> list[Any]:
     return [seen for seen in ended.recording.events if isinstance(seen.event, kind)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(6))
 def test_a_torn_tail_is_cut_and_nothing_acknowledged_goes_with_it(seed):
     """Each server's next write is torn in turn: entries, votes, chunks and snapshots alike."""
@@ -66,6 +67,7 @@ def test_a_failed_fsync_stops_the_server_and_is_never_tried_again(seed):
     assert lost_appends(ended.recording.history) == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(6))
 def test_bit_rot_in_the_middle_is_reported_and_costs_nothing_while_a_majority_is_sound(seed):
     settings = msgspec.structs.replace(RAFT, snapshot_every=None)

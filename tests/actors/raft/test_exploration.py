@@ -6,6 +6,8 @@ from support.raft.invariants import Violation
 
 from splitbrain.chaos.zoo.raft import RAFT
 
+pytestmark = pytest.mark.costly
+
 DEPTH = 7
 
 
@@ -15,7 +17,7 @@ def test_no_state_up_to_a_depth_breaks_a_promise():
     assert explored.states > 5_000
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_how_far_a_minute_reaches(capsys):
     """Prints the states visited and the depth up to which that was all of them."""
     explored = Explorer().explore(99, seconds=60)

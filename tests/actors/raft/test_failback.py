@@ -14,6 +14,7 @@ def leader_at(terms, at_s, group=None):
     return [term for term in terms if term.at_s <= at_s and term.group == group][-1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(4))
 def test_the_lead_goes_to_the_next_region_and_returns_without_a_loss(seed):
     run = recorded(SYSTEM + OUTAGE + "workload: {register: {rate: 100/s, timeout: 500ms}}", seed)

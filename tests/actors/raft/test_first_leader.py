@@ -6,6 +6,7 @@ from support.raft.placed import lost, recorded, terms_of
 FAR = "{regions: {a: 1, b: 1, c: 1}, latency: {a: {b: 280ms, c: 400ms}, b: {c: 330ms}}}"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("text", "server"),
     [
@@ -40,6 +41,7 @@ def test_the_groups_of_multi_raft_share_the_servers_of_the_region():
     assert {term.server for term in terms} == {"n3", "n4"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("at_s", [0, 1])
 @pytest.mark.parametrize("fault", ["crash: {nodes: n3}", "partition: {isolate: n3}"])
 def test_a_failover_takes_one_time_out(fault, at_s):

@@ -74,6 +74,7 @@ class Loss(Walk):
         raise AssertionError("faults stopped, and 150 time-outs later nothing is agreed")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seeds", [range(first, first + 20) for first in range(0, 120, 20)], ids=str)
 @pytest.mark.sampled(every=3)
 def test_those_that_are_left_agree_and_keep_their_promises(seeds):

@@ -35,6 +35,7 @@ def answered_for_ms(settings, survivor, at_ms):
     return max(one.invoke_ns for one in reads) // MS - at_ms
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("at_ms", [1510, 1830, 2170])
 @pytest.mark.parametrize("survivor", ["n1", "n3"])
 @pytest.mark.parametrize("settings", [{}, {"check_quorum": True}, ETCD])

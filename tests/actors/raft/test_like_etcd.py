@@ -36,6 +36,7 @@ def metrics_under(chaos, store, *, register=(), keys=(), **settings):
     return run.metrics
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("stalled", "elections"), [("leader", 2), ("follower", 1)])
 def test_a_stalled_disk_deposes_only_a_leader(tmp_path, stalled, elections):
     assert metrics_under([{"slow_fsync": {"nodes": stalled, "time": "2s"}}], tmp_path)["elections"] == elections
@@ -62,6 +63,7 @@ def test_writes_wait_for_the_first_leader(tmp_path):
     assert metrics["longest_outage_ms"] > 300
 
 
+@pytest.mark.costly
 def test_a_restarted_cluster_campaigns_early(tmp_path):
     """The shortest time-out is 2 ticks then, and the longest 11. Without the advance, they are 10 and 19."""
     kill = {"kill": {"nodes": "all"}, "max_affected": "all", "for": "500ms"}
@@ -73,6 +75,7 @@ def test_clients_wait_for_a_cluster_that_refuses_them(tmp_path):
     assert metrics_under([kill], tmp_path, register={"mix": {"write": "100%"}})["availability"] == 1
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("reads", ["log", "read-index", "lease", "follower"])
 def test_each_kind_of_read_stays_linearizable_when_the_leader_is_cut_off(tmp_path, reads):
     spread = {"keys": 1, "timeout": "300ms", "routing": {"choose": "spread"}}
@@ -105,6 +108,7 @@ def test_election_timeouts_differ_in_ticks_and_outlast_a_heartbeat(heartbeat_ms,
     assert {server.ticks_in(server.drawn_timeout_ns()) for _ in range(50)} == ticks
 
 
+@pytest.mark.costly
 def test_a_far_follower_with_a_full_window_answers_without_waiting_for_a_heartbeat(tmp_path):
     cluster = {"regions": {"us-east-1": 2, "us-east-2": 1}, "latency": {"us-east-1": {"us-east-2": "10ms"}}}
     writes = {"mix": {"write": "100%"}, "rate": "5/s", "client_regions": ["us-east-2"]}

@@ -14,6 +14,8 @@ from support.raft.etcd_cases import (
 from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.experiments.measure.recording import of_kinds
 
+pytestmark = pytest.mark.costly
+
 
 def model(**settings):
     return {"raft": MODEL["raft"] | settings}

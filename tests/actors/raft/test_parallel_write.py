@@ -7,6 +7,7 @@ import splitbrain
 SYNC_MS = 30
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("parallel_write", "slow", "syncs"), [(False, "all", 2), (True, "all", 1), (False, "n1", 1), (True, "n1", 0)]
 )
@@ -25,6 +26,7 @@ def test_a_lone_write_waits_for_one_slow_sync_fewer(tmp_path, parallel_write, sl
     assert run.metrics["latency_p50_ms"] == pytest.approx(syncs * SYNC_MS, abs=4)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("mutant", "valid"), [(None, True), ("counts-own-unsaved", False)])
 def test_crash_points_pass_unless_the_leader_counts_its_unsynced_copy(tmp_path, mutant, valid):
     """With n3 cut off, each commit needs the leader's slow disk."""

@@ -1,6 +1,7 @@
 """Raft, figure 2, persistent state: what is saved before a message leaves, and what a restart takes up again."""
 
 import msgspec
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.fake_node import FakeNode, command, tell
@@ -154,6 +155,7 @@ def test_restore_is_the_inverse_of_state(before, after):
     assert other.state() | drawn == server.state() | drawn
 
 
+@pytest.mark.costly
 @given(HAPPENINGS)
 def test_a_state_is_plain_and_survives_the_wire(happenings):
     """The flight recorder writes states as MessagePack and reads them back."""

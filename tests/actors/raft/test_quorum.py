@@ -2,6 +2,7 @@
 
 from itertools import combinations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ def test_what_is_agreed_is_the_greatest_index_that_some_quorum_has_reached(voter
     assert agreed(voters, reached) == max(min(reached[node] for node in quorum) for quorum in quorums(voters))
 
 
+@pytest.mark.costly
 @given(VOTERS, VOTERS, REACHED)
 def test_a_joint_configuration_agrees_only_to_what_both_sets_do(voters, outgoing, reached):
     """§6: agreement requires separate majorities from both the old and the new configuration."""
@@ -45,6 +47,7 @@ def test_nobody_holds_nothing_back():
     assert agreed((), {}) == EVERYTHING
 
 
+@pytest.mark.costly
 @given(VOTERS, st.sets(st.integers(0, 6)), st.sets(st.integers(0, 6)))
 def test_an_election_is_won_by_a_quorum_and_lost_when_none_can_come_together(voters, granted, refused):
     refused -= granted
@@ -53,6 +56,7 @@ def test_an_election_is_won_by_a_quorum_and_lost_when_none_can_come_together(vot
     assert election(voters, granted, refused) == ("won" if won else "lost" if lost else "open")
 
 
+@pytest.mark.costly
 @given(VOTERS, VOTERS, st.sets(st.integers(0, 6)), st.sets(st.integers(0, 6)))
 def test_a_joint_election_must_be_won_in_both_sets(voters, outgoing, granted, refused):
     refused -= granted

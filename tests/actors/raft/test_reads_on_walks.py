@@ -108,6 +108,7 @@ def walk(kind: type[Raft], flavour: str, seed: int) -> int:
     return len(cluster.due)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("flavour", FLAVOURS)
 @pytest.mark.sampled(every=4)
 def test_no_read_lacks_what_was_answered_before_it(flavour):
@@ -129,6 +130,7 @@ def ignores_its_own_lag(raft, leader, answer):
     raft.freshness.on_renewed(raft, leader, Renewed(answer.request, 0))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("on_renewed", [dates_it_by_its_arrival, ignores_its_own_lag])
 def test_the_walks_find_unsafe_renewals(on_renewed):
     kind = type("Unsafe", (Raft,), {"handlers": Raft.handlers | {Renewed: on_renewed}})

@@ -35,6 +35,7 @@ def answering(recording, since_ns=100 * MS):
     return {None if one.error else one.server for one in recording.history if one.invoke_ns > since_ns}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "settings",
     [
@@ -50,6 +51,7 @@ def test_the_clients_of_a_removed_server_lose_no_operation(settings):
     assert answering(recording, 600 * MS) == {0, 1, 2}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "fault",
     [
@@ -62,6 +64,7 @@ def test_it_also_learns_after_a_partition_after_a_restart_and_as_the_leader(faul
     assert answering(recorded(ETCD, REMOVAL, fault), 1500 * MS) == {0, 1, 2}
 
 
+@pytest.mark.costly
 def test_a_server_that_has_rejoined_answers_again():
     assert answering(recorded(ETCD, REMOVAL | {"for": "1s"}), 2 * SECOND) == {0, 1, 2, 3}
 
@@ -70,6 +73,7 @@ def test_without_notices_the_clients_of_a_removed_server_lose_operations():
     assert None in answering(recorded(ETCD | {"removal_notices": False, "announce_members": False}, REMOVAL))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("notices", "disrupts"), [(False, True), ("auto", False), (True, False)])
 def test_notices_keep_a_removed_server_from_deposing_leaders_of_plain_raft(notices, disrupts):
     events = recorded({"removal_notices": notices}, REMOVAL).events

@@ -107,6 +107,7 @@ def test_writes_go_on_while_a_snapshot_is_sent_and_the_leader_keeps_what_follows
     assert cluster.values(2) == cluster.values(0)
 
 
+@pytest.mark.costly
 def test_a_follower_that_never_comes_back_does_not_keep_the_leaders_log_for_ever():
     cluster = behind()
     cluster.fire(0, "heartbeat")
@@ -172,6 +173,7 @@ COMMANDS = st.lists(
 )
 
 
+@pytest.mark.costly
 @given(COMMANDS, st.integers(0, 30), st.integers(1, 8))
 def test_a_machine_from_a_snapshot_goes_on_as_the_one_that_it_was_taken_of(commands, taken_at, expiry):
     """§7 and thesis §6.3: sessions and their expiry are part of the state, in the snapshot as in the log."""

@@ -36,6 +36,7 @@ SEEDS = 12  # a part: 108 in all, and 60 of the plain algorithm
 LONG_SEEDS = 230
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("part", PARTS)
 @pytest.mark.sampled(every=4)
 def test_nothing_is_held_against_it(part):
@@ -48,7 +49,7 @@ def test_nothing_is_held_against_it(part):
     assert done > 80 * SEEDS, "storms that let no work be done prove nothing"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("part", PARTS)
 def test_nothing_is_held_against_it_in_many_storms(part):
     settings = msgspec.structs.replace(RAFT, **PARTS[part])

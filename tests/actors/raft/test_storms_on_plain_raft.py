@@ -12,6 +12,7 @@ from splitbrain.actors.settings import MS
 SEEDS = range(60)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("block", range(6))
 @pytest.mark.sampled(every=4)
 def test_nothing_is_held_against_raft_and_once_all_is_healed_every_server_has_all(block):
@@ -30,7 +31,7 @@ def test_nothing_is_held_against_raft_and_once_all_is_healed_every_server_has_al
     assert hindered, "nor do storms that hinder nothing"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("block", range(10))
 def test_hundreds_of_crash_storms_with_slow_disks_and_duplicates(block):
     """What a barrier behind a handler's own saves only got wrong once in eighty seeds."""

@@ -16,6 +16,7 @@ from splitbrain.chaos.zoo.raft import RAFT
 FILES = sorted((Path(__file__).parent / "transcripts").glob("*.txt"))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_the_story_goes_as_it_is_told(path):
     told = path.read_text()

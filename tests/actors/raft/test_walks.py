@@ -25,6 +25,7 @@ def walk(seed: int, kind: type[Raft] = Raft, *, steps: int = STEPS, calm: bool =
     return on_its_way
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seeds", [range(first, first + 10) for first in range(0, 100, 10)], ids=str)
 @pytest.mark.sampled(every=3)
 def test_no_walk_breaks_a_promise_and_all_agree_once_faults_stop(seeds):
@@ -32,7 +33,7 @@ def test_no_walk_breaks_a_promise_and_all_agree_once_faults_stop(seeds):
         walk(seed)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(first, first + 100) for first in range(1000, 5000, 100)], ids=str)
 def test_no_long_walk_does(seeds):
     for seed in seeds:
@@ -62,6 +63,7 @@ FOUND_BY_WALKS = (
 """Those that a random walk meets soon; the others take a story (`support/raft/stories.py`)."""
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("mutant", FOUND_BY_WALKS)
 def test_walks_catch_wrong_rafts(mutant):
     for seed in range(200):
@@ -106,7 +108,7 @@ TestAnyStory = AnyStory.TestCase
 TestAnyStory.settings = settings(max_examples=40, stateful_step_count=40, deadline=None)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 class TestAnyLongStory(AnyStory.TestCase):
     settings = settings(max_examples=1500, stateful_step_count=80, deadline=None)
 

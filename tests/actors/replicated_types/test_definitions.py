@@ -54,6 +54,7 @@ WRITES = st.tuples(st.just("write"), st.integers(0, 99))
 REPLICAS = st.integers(0, 2)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("name", "changes", "definition"),
     [("add-wins-set", CHANGES, adds_win), ("remove-wins-set", CHANGES, removes_win), ("multi-value", WRITES, siblings)],

@@ -69,6 +69,7 @@ def played(name: str, moves: list[Move]) -> World:
     return World(states, changes)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", TYPES)
 @given(data=st.data())
 @settings(max_examples=25, deadline=None)
@@ -81,6 +82,7 @@ def test_join_is_commutative_associative_and_idempotent(name: str, data: Any) ->
         assert one.join(other).join(third) == one.join(other.join(third))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", TYPES)
 @given(data=st.data())
 @settings(max_examples=25, deadline=None)
@@ -94,6 +96,7 @@ def test_the_changes_in_any_order_give_what_whole_states_give(name: str, data: A
         assert value == joined
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", TYPES)
 @given(data=st.data())
 @settings(max_examples=25, deadline=None)
@@ -103,6 +106,7 @@ def test_a_state_comes_back_from_a_message_as_it_was(name: str, data: Any) -> No
         assert hash(state) == hash(state.join(state))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", TYPES)
 @given(data=st.data())
 @settings(max_examples=25, deadline=None)

@@ -15,6 +15,8 @@ from splitbrain.experiments.measure.recording.services import by_service
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
 
+pytestmark = pytest.mark.costly
+
 
 def doubled(nodes: str, time: str = "3s", share: str = "100%") -> dict[str, Any]:
     return {"at": "0s", "duplicate": {"nodes": nodes, "share": share}, "for": time}
@@ -85,6 +87,7 @@ def test_a_refused_batch_must_not_be_read_unless_an_earlier_engine_may_have_take
     assert verdict(early=True, earlier_engine=False) is False
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", [1, 6])
 def test_a_log_client_does_not_commit_after_a_restart_what_it_refused_before(seed: int) -> None:
     near = {"regions": {"us": 1}}

@@ -22,6 +22,7 @@ DOCUMENT = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("by_wall_clock", ["none", "leases", "ids"])
 def test_only_what_a_wall_clock_ends_is_done_twice(by_wall_clock):
     queue = {"queue": {"visibility": "1s", "by_wall_clock": by_wall_clock}}

@@ -61,6 +61,7 @@ def test_each_customer_has_a_limit_of_its_own():
     assert [limits.allow(customer, SECOND) for customer in ("a", "a", "b", "b")] == [True, False, True, False]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("algorithm", ALGORITHMS)
 @pytest.mark.parametrize(
     ("rate", "servers"), [(0.1, 1), (0.7, 1), (1.5, 1), (2.9, 1), (5, 1), (5, 10), (10, 3), (49, 49)]

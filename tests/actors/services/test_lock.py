@@ -65,6 +65,7 @@ def test_a_lease_has_its_time_on_a_server_whose_clock_is_fast(sim):
         call(sim, "acquire", LEASE_NS)
 
 
+@pytest.mark.costly
 def test_a_restart_keeps_a_renewed_lease_and_the_tokens_rise(sim):
     token = call(sim, "acquire", LEASE_NS)
     call(sim, "release", last := call(sim, "acquire", LEASE_NS, "b"), "b")
@@ -119,6 +120,7 @@ def verdicts(nodes, checks, **settings):
     return {not trial.violated for trial in trials}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.sampled(every=2)
 def test_it_passes_with_crashes_loss_duplicates_and_retries(nodes):
@@ -126,6 +128,7 @@ def test_it_passes_with_crashes_loss_duplicates_and_retries(nodes):
     assert verdicts(nodes, checks) == {True}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("nodes", [1, 3])
 @pytest.mark.parametrize(
     ("mutant", "check"),

@@ -155,6 +155,7 @@ def test_messages_of_a_key_come_in_order_and_none_is_lost(steps: list[str]) -> N
     assert set(done) == set(sent)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(3))
 def test_each_message_has_one_effect_though_all_servers_crash(seed: int) -> None:
     restarts = [{"restart": {"nodes": f"random of {name}", "down": "100ms"}} for name in ("queue", "handler", "inbox")]

@@ -13,6 +13,8 @@ from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.experiments.measure.recording import of_kinds
 from splitbrain.experiments.measure.workloads.transactions import ListAppend, Predicate
 
+pytestmark = pytest.mark.costly
+
 SHARED = {"clients": 8, "roll_back": 0.1, "timeout_ns": 200 * MS, "retry_pause_ns": 10 * MS}
 LOADS = (ListAppend(keys=3, longest=5, **SHARED), Predicate(keys=4, longest=5, **SHARED))
 
@@ -63,6 +65,7 @@ def test_committed_transactions_have_an_order_whichever_servers_are_lost(level, 
     assert commits > (0 if untidy else 50)  # a lost message keeps a transaction's locks until it is idle
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(3))
 def test_an_abort_that_the_next_begin_overtakes_still_releases_its_locks(seed):
     reasons = []

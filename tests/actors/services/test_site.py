@@ -1,5 +1,7 @@
 """The servers in front of a site: an edge asks for each file once, and balancers pass the rest on to all servers."""
 
+import pytest
+
 import splitbrain
 
 SITE = {
@@ -19,6 +21,7 @@ SITE = {
 }
 
 
+@pytest.mark.costly
 def test_what_each_server_answers(tmp_path):
     run = splitbrain.run(SITE, store=tmp_path).runs[0]
     calls = run.recording().history
@@ -32,6 +35,7 @@ def test_what_each_server_answers(tmp_path):
     assert 5 <= passed < files / 4
 
 
+@pytest.mark.costly
 def test_all_servers_have_a_share_of_the_work(tmp_path):
     shared = SITE | {"services": SITE["services"] | {"site": {"nodes": 3, "cpu": {"request": "1ms"}, "site": {}}}}
     metrics = splitbrain.run(shared, store=tmp_path).runs[0].metrics

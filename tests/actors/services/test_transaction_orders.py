@@ -114,6 +114,8 @@ def explains(order: tuple[Client, ...], before: Values, after: Values) -> bool:
     return all([carried_out(values, step) for step in one.steps] == one.found for one in order) and values == after
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 def test_what_commits_has_an_order_and_nobody_waits_for_ever(level, monkeypatch):
     monkeypatch.setattr(versions, "PRUNE_ABOVE", 1)  # what nobody needs is dropped at once

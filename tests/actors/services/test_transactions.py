@@ -37,17 +37,20 @@ ANOMALIES = {
 """Anomaly -> the levels that allow it, by Berenson et al., table 4."""
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("load", LOADS, ids=lambda load: load.model)
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 @settings(max_examples=6)
 @given(seed=st.integers(0, 1 << 30), crash_ms=st.integers(1, 900))
-@pytest.mark.sampled(every=4)
 def test_what_is_serializable_could_have_been_done_one_by_one(level, load, seed, crash_ms):
     run = run_store(load, level, seed=seed, crashes_ms=(crash_ms,))
     assert sum(one.outcome == "ok" for one in run.recording.history) > 20
     assert complaints(run) == []
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("level", LEVELS)
 def test_a_level_shows_the_anomalies_that_it_allows_and_no_others(level):
     shown = dict.fromkeys(ANOMALIES, 0)
@@ -60,6 +63,7 @@ def test_a_level_shows_the_anomalies_that_it_allows_and_no_others(level):
     }
 
 
+@pytest.mark.costly
 def test_who_asks_again_for_each_answer_is_told_of_aborts_as_anybody_is():
     load = Predicate(keys=3, longest=5, clients=8, retry=Retry(attempts=4, after_ns=MS))
     run = run_store(load, "two-phase-locking")
@@ -83,13 +87,14 @@ def at_crash_points(tmp_path, **settings):
     return splitbrain.run(CRASHES | {"services": services}, store=tmp_path).runs[0].verdicts["crash-points"]
 
 
+@pytest.mark.slow
 def test_it_recovers_at_each_of_its_crash_points_also_behind_a_checkpoint(tmp_path):
     verdict = at_crash_points(tmp_path)
     assert verdict.valid is True, verdict.reason
     assert verdict.evidence["writes"] > 14, "there were two checkpoints at least"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_same_crashes_show_who_answers_before_a_commit_is_on_the_disk(tmp_path):
     assert at_crash_points(tmp_path, mutant="logged-later").valid is False
 

@@ -27,6 +27,7 @@ def stampede(cure):
     return simulate(services_setup(parts, READS)).entries
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("cure", "least", "most"),
     [("none", 10, 40), ("local-lock", 2, SERVERS), ("shared-lock", 1, 1), ("lease", 1, 1), ("stale", 1, 1)],

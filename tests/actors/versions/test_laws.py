@@ -100,6 +100,7 @@ def played(name: str, moves: list[Move], *, write_contexts: bool = False) -> Wor
     return world
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", LOSSLESS)
 @given(moves=MOVES)
 @settings(max_examples=60, deadline=None)
@@ -109,6 +110,7 @@ def test_siblings_are_exactly_the_writes_that_no_known_write_had_seen(name: str,
         assert world.values(place) == sorted(world.live[place])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", LOSSLESS)
 @given(moves=MOVES)
 @settings(max_examples=100, deadline=None)
@@ -118,6 +120,7 @@ def test_dots_are_exact_also_for_clients_that_go_on_from_their_own_writes(name: 
         assert world.values(place) == sorted(world.live[place])
 
 
+@pytest.mark.costly
 @given(moves=MOVES)
 @settings(max_examples=60, deadline=None)
 def test_a_compact_set_whose_replicas_all_synced_has_an_entry_a_server_and_nothing_ahead(moves: list[Move]) -> None:
@@ -138,6 +141,7 @@ def test_a_client_that_writes_twice_takes_the_place_of_its_own_write_alone() -> 
     assert world.values(0) == [1, 3, 4]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", LOSSLESS)
 @given(moves=MOVES, write_contexts=st.booleans())
 @settings(max_examples=60, deadline=None)
@@ -164,6 +168,7 @@ def test_by_server_a_blind_write_takes_the_place_of_another_clients() -> None:
     assert world.values(0) == [2]
 
 
+@pytest.mark.costly
 @given(moves=MOVES, write_contexts=st.booleans())
 @settings(max_examples=100, deadline=None)
 def test_a_merged_vector_loses_no_write_and_converges(moves: list[Move], write_contexts: bool) -> None:
@@ -182,6 +187,7 @@ def test_last_writer_wins_sees_no_conflict() -> None:
     assert world.values(0) == [2]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [name for name in MECHANISMS if name != "vv-merged"])
 @given(moves=MOVES)
 @settings(max_examples=60, deadline=None)
@@ -193,6 +199,7 @@ def test_sync_is_commutative_idempotent_and_associative(name: str, moves: list[M
         assert one.sync(other).sync(third) == one.sync(other.sync(third))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", MECHANISMS)
 @given(moves=MOVES)
 @settings(max_examples=60, deadline=None)

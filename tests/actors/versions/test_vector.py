@@ -51,6 +51,7 @@ def test_a_context_is_the_set_of_the_dots_put_into_it(dots, more) -> None:
     assert {dot for dot in every if one.join(other).covers(dot)} == {*dots, *more}
 
 
+@pytest.mark.costly
 @given(dots=st.lists(DOT, max_size=12), order=st.randoms())
 def test_the_order_in_which_dots_came_does_not_show(dots, order) -> None:
     shuffled = list(dots)

@@ -123,6 +123,7 @@ SCENARIOS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     steps, check = SCENARIOS[mistake]

@@ -97,6 +97,8 @@ SCENARIOS = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     play = partial(failed_checks, FILE, scenario=SCENARIOS[mistake], duration="1200ms", store=tmp_path)

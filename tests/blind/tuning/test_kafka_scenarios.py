@@ -139,6 +139,8 @@ def play(use, scenario, store):
         return sim.finish().verdicts
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     wrong = play(f"kafka_mistakes.py:{mistake}", SCENARIOS[mistake], tmp_path)

@@ -135,6 +135,8 @@ def play(use, scenario, store):
         return sim.finish().verdicts
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     wrong = play(f"ledgers_mistakes.py:{mistake}", SCENARIOS[mistake], tmp_path)

@@ -111,6 +111,8 @@ SCENARIOS = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     scenario, duration = SCENARIOS[mistake]

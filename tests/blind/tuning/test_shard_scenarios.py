@@ -98,6 +98,8 @@ SCENARIOS = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("mistake", SCENARIOS)
 def test_a_scenario_breaks_the_mistake_and_not_the_right_code(mistake, tmp_path):
     scenario = SCENARIOS[mistake]

@@ -7,6 +7,8 @@ import pytest
 import splitbrain
 from splitbrain.experiments.define.spec.problem import InvalidFile
 
+pytestmark = pytest.mark.costly
+
 STORE = """\
 import dataclasses, datetime
 import numpy as np

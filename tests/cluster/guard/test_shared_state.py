@@ -90,6 +90,8 @@ WRONG = {  # the arguments of `document`, and the first name with its line
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", WRONG)
 def test_a_store_that_only_shares_its_values_fails_when_repeated(kind, tmp_path):
     arguments, name = WRONG[kind]
@@ -115,6 +117,7 @@ def test_a_dict_by_node_is_lost_at_a_crash(tmp_path):
     assert (first.violated, again.violated) == (set(), {"linearizable"})
 
 
+@pytest.mark.costly
 def test_servers_that_call_each_other_directly_are_an_error_that_names_the_registry(tmp_path):
     file = document(tmp_path, "ALL[0].machine", "ALL = {}")
     path = tmp_path / "own.py"
@@ -159,6 +162,7 @@ RIGHT = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("kind", RIGHT)
 def test_a_cache_or_a_counter_passes(kind, tmp_path):
     module, attribute, step = RIGHT[kind]
@@ -193,6 +197,7 @@ def test_an_invariant_that_reads_the_shared_data_hides_no_loss(tmp_path):
     assert (finding["check"], try_document(finding).digest) == (["linearizable"], again.digest)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("line", "is_ok"), [("linearizable is valid", False), ("linearizable is invalid", True)])
 def test_an_expectation_judges_that_loss_too(line, is_ok, tmp_path):
     file = document(tmp_path, "DB", "DB = KeyValue()", "def check(self): assert len(DB.values) < 99")
@@ -221,6 +226,7 @@ def test_a_file_can_keep_the_state_shared(tmp_path):
     assert again is None
 
 
+@pytest.mark.costly
 def test_the_failing_repetition_is_the_stored_run(tmp_path):
     (run,) = splitbrain.run(document(tmp_path, "self.inherited"), store=tmp_path / "store").runs
     assert (run.ok, run.verdicts["linearizable"].valid) == (False, False)
@@ -274,14 +280,14 @@ def explored(file: dict, folder: Path):
     return explore(read_target(folder / "own.yaml", Bounds(requests=2), sets={}), Limits(), folder)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(60)
 def test_explore_makes_the_state_private(tmp_path):
     found = explored(document(tmp_path, "self.inherited") | {"cluster": {"nodes": 2}}, tmp_path).found
     assert "Base.inherited.values (own.py:5)" in found.reason
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(60)
 @pytest.mark.parametrize("kind", ["counter", "cache"])
 def test_explore_proves_a_system_with_a_counter_or_a_cache(kind, tmp_path):
@@ -290,7 +296,7 @@ def test_explore_proves_a_system_with_a_counter_or_a_cache(kind, tmp_path):
     assert "each server has its own" not in " ".join(outcome.notes)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_a_finding_is_shrunk_and_confirmed(tmp_path):
     target = hunted(document(tmp_path, "self.inherited"), tmp_path)
@@ -300,6 +306,8 @@ def test_a_finding_is_shrunk_and_confirmed(tmp_path):
     assert "Base.inherited.values (own.py:5)" in finding.reason
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("table", "change"),
     [
@@ -316,6 +324,7 @@ def test_state_that_cannot_be_copied_is_named_only_if_it_changes(table, change, 
     assert notes_on_own(file, tmp_path)[0].startswith("own.TABLE (own.py:3) changes")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("kind", ["counter", "memo", "cache"])
 def test_state_without_an_effect_on_the_run_gets_no_note(kind, tmp_path):
     assert not notes_on_own(document(tmp_path, "self.machine", *RIGHT[kind]) | {"cluster": {"nodes": 1}}, tmp_path)
@@ -327,6 +336,7 @@ def notes_on_own(file: dict, folder: Path) -> list[str]:
     return [note for note in run.stored.summary.notes if "own.py" in note]
 
 
+@pytest.mark.costly
 def test_an_error_of_the_repetition_says_so_and_names_the_remedy(tmp_path):
     step = f"SEEN.add(self.node.id); assert 0 in SEEN or self.node.monotonic_ns() < 2e8\n        {REDIRECT}"
     file = document(tmp_path, module="SEEN = set()", step=step)
@@ -335,6 +345,7 @@ def test_an_error_of_the_repetition_says_so_and_names_the_remedy(tmp_path):
         splitbrain.run(file, store=tmp_path)
 
 
+@pytest.mark.costly
 def test_a_failed_test_names_the_state_and_the_remedy(tmp_path):
     reasons = "\n".join(failure_of(splitbrain.run(document(tmp_path, "self.inherited"), store=tmp_path), ()).reasons)
     assert "Base.inherited.values (own.py:5)" in reasons

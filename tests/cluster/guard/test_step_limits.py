@@ -14,6 +14,8 @@ from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.tools.testing.settings import settings_of
 
+pytestmark = pytest.mark.costly
+
 CLASSES = """\
 from splitbrain.nodes import Actor, Message, Reply, Request, Service
 
@@ -195,6 +197,7 @@ def command(tmp_path, verb, name, *options):
     return call(verb, "mine.yaml", *options, store=tmp_path / "store")
 
 
+@pytest.mark.sampled(every=13)
 @pytest.mark.parametrize(
     ("name", "changes", "words"),
     [
@@ -237,6 +240,7 @@ def test_calls_that_multiply_are_copies_although_their_numbers_differ(monkeypatc
     assert len(run.loop.heap) < 50_000
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["Zero", "Heartbeats", "Floods"])
 def test_all_loops_fail_at_the_same_step(name):
     runs = [ended(name), ended(name, [Observer()])]
@@ -244,6 +248,7 @@ def test_all_loops_fail_at_the_same_step(name):
     assert len({(run.failure_text(), run.loop.hexdigest()) for run in runs}) == 1
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("name", "changes"),
     [
@@ -260,6 +265,7 @@ def test_right_runs_pass_even_a_hundredth_of_the_limits(name, changes):
     assert ended(name, **changes).failure is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Zero", "Itself"])
 def test_every_command_names_the_same_line(name, tmp_path, monkeypatch):
     monkeypatch.setattr("splitbrain.experiments.run.trial.MOST_BULKS", 12)  # below the limit, as without this test

@@ -38,6 +38,8 @@ def experiment(folder, step="pass", method="pass", kind="Own", check=("lineariza
     return folder / "own.yaml"
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("words", "code"), [(["run"], 2), (["hunt", "--jobs", "1", "--runs", "1", "--shrink", "0"], 1), (["explore"], 1)]
 )
@@ -47,6 +49,7 @@ def test_an_exit_is_an_error_of_its_line(words, code, tmp_path):
     assert "own.py:9" in said.out + said.err
 
 
+@pytest.mark.costly
 def test_an_exit_at_the_start_ends_no_replay_or_search_in_silence(tmp_path):
     file = experiment(tmp_path, method="def start(self): sys.exit()", check=["linearizable", "invariants"])
     for words in (["run", file], ["replay", "@last"], ["explore", file]):
@@ -99,6 +102,8 @@ def notes_of(file, word="own.py", **sets):
     return [note.partition(",")[0] for note in run.stored.summary.notes if word in note]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("step", "notes"),
     [
@@ -118,6 +123,7 @@ def test_only_a_call_that_leaves_the_simulator_gets_a_note(step, notes, tmp_path
 SEARCHES = [["hunt", "--jobs", "1", "--runs", "1", "--orders", "0", "--shrink", "0"], ["explore", "--requests", "1"]]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("words", SEARCHES)
 def test_a_search_has_these_notes_too(words, tmp_path):
     said = command(*words, experiment(tmp_path, "dump('w'); nap(0)"), store=tmp_path / "runs")
@@ -125,6 +131,7 @@ def test_a_search_has_these_notes_too(words, tmp_path):
     assert "own.py:9 called" in said.out + said.err
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("words", [SEARCHES[0], ["explore", "--depth", "1"]])
 def test_a_search_warns_of_a_raft_without_the_model_of_etcd(words, tmp_path):
     file = experiment(tmp_path)
@@ -134,6 +141,7 @@ def test_a_search_warns_of_a_raft_without_the_model_of_etcd(words, tmp_path):
     assert "without the model of etcd" in said.out + said.err
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("point", "notes"), [("dorp", 1), ("drop", 0), ("drop-0", 0)])
 def test_a_failure_point_that_is_never_reached_gets_a_note(point, notes, tmp_path):
     file = experiment(tmp_path, "self.node.fails('drop'); self.node.fails(f'drop-{self.node.id}')")
@@ -143,6 +151,8 @@ def test_a_failure_point_that_is_never_reached_gets_a_note(point, notes, tmp_pat
     assert all(note.startswith(f"the failure point {point} is untested") for note in said)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("body", "notes"),
     [
@@ -158,6 +168,7 @@ def test_a_sleep_whose_result_is_dropped_gets_a_note(body, notes, tmp_path):
     assert notes_of(service(tmp_path, f"async def on_read(self, key): {body}\n    on_cas = on_write")) == notes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("words", "code"), [(["run"], 2), (["explore"], 1)])
 @pytest.mark.parametrize(
     "method",
@@ -175,6 +186,7 @@ def test_a_write_in_an_invariant_is_an_error_of_its_line(method, words, code, tm
     assert (said.code, "own.py:13" in text, "so it can't call" in text) == (code, True, True), text
 
 
+@pytest.mark.costly
 def test_a_line_that_only_the_files_own_schedule_reaches_counts_as_reached(tmp_path):
     lines = ["if len(self.node.peers) == 1:", "    pass", "if client < 0:", "    pass"]
     file = experiment(tmp_path, "\n        ".join(lines))
@@ -229,6 +241,7 @@ EXECUTOR = "from concurrent import futures; futures.ThreadPoolExecutor().submit(
 PRINTS_LATE = "threading.Thread(target=lambda: [threading.main_thread().join(), print(1, flush=True)]).start()"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("thread", "option", "code"),
     [(TIMER, "--twice", 0), (f"{TIMER}; {PRINTS_LATE}; 1 / 0", "--repeat=1", 2), (EXECUTOR, "--repeat=4", 0)],

@@ -91,6 +91,8 @@ def interrupt():
     signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("body", ENDLESS.values(), ids=ENDLESS)
 def test_one_interrupt_ends_a_run_and_closes_its_folder(tmp_path, monkeypatch, body):
     lines = once_named(monkeypatch, interrupt)
@@ -100,6 +102,7 @@ def test_one_interrupt_ends_a_run_and_closes_its_folder(tmp_path, monkeypatch, b
     assert [run.state for run in runs(tmp_path / "runs")] == ["interrupted"]
 
 
+@pytest.mark.costly
 def test_a_slow_handler_is_named_and_changes_nothing_also_in_a_thread(tmp_path, monkeypatch):
     lines, digests = once_named(monkeypatch, (tmp_path / "go").touch), []
     file = file_with(tmp_path, "while not __import__('os').path.exists('go'): time.sleep(0.01)")
@@ -116,6 +119,7 @@ def test_a_slow_handler_is_named_and_changes_nothing_also_in_a_thread(tmp_path, 
     assert digests[0] == digests[1]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("jobs", [1, 2])
 def test_the_budget_ends_a_hunt_with_a_stuck_run_which_does_not_pass(tmp_path, monkeypatch, jobs):
     monkeypatch.setattr(search, "GRACE_S", 0)
@@ -188,6 +192,7 @@ def test_a_handler_that_sends_without_end_is_the_users_error(tmp_path, monkeypat
     assert raised.value.problems[0].line == 6
 
 
+@pytest.mark.costly
 def test_a_handler_that_fills_the_memory_ends_the_hunt(tmp_path, monkeypatch):
     sizes = iter(range(0, 1 << 60, 1 << 28))
     monkeypatch.setattr(watchdog, "_memory_bytes", lambda: next(sizes) if (tmp_path / "full").exists() else 0)
@@ -195,6 +200,7 @@ def test_a_handler_that_fills_the_memory_ends_the_hunt(tmp_path, monkeypatch):
     assert (result.stopped.by, result.stopped.is_stuck) == ("memory", True)
 
 
+@pytest.mark.costly
 def test_an_interrupt_while_shrinking_keeps_all_findings(tmp_path, monkeypatch):
     file = file_with(
         tmp_path, "return self.node.send(client, Reply(request.command.process, request.command.serial, None, 7))"

@@ -8,7 +8,7 @@ import pytest
 from support.command import ended, splitbrain, start, write
 
 # The results depend on what else the machine does, so these are for `make test-long`, and CI leaves them out.
-pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(0)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(0)]
 
 PATIENCE_S = 600
 FILE = """\

@@ -45,7 +45,7 @@ class TestDuringARun:
             run(setup, tmp_path)
         assert {entry.node for entry in entries_of(setup, tmp_path)} == {-1, 0, 1}
 
-    @pytest.mark.long
+    @pytest.mark.slow
     @pytest.mark.timeout(300)
     def test_a_journal_that_is_gone_is_named(self, tmp_path: Path) -> None:
         def remove(_: object) -> None:

@@ -52,6 +52,7 @@ def save(node: int, number: int) -> Written:
 records = st.lists(st.builds(save, st.integers(0, 3), st.integers(0, 99)), min_size=1, max_size=12)
 
 
+@pytest.mark.costly
 @settings(max_examples=30, deadline=None)
 @given(records, st.data())
 def test_a_crash_keeps_what_was_synced_and_a_drawn_part_of_the_rest(wanted: list[Written], data: st.DataObject) -> None:

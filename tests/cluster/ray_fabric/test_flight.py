@@ -46,6 +46,8 @@ from splitbrain.experiments.results.store import create
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
+pytestmark = pytest.mark.costly
+
 CLIENT = 3
 
 
@@ -257,6 +259,7 @@ def test_the_command_replays_a_real_run(flown: Path) -> None:
     assert document["nodes"]["n2"]["starts"] == 2
 
 
+@pytest.mark.slow
 def test_the_command_shows_a_real_run_at_a_moment(flown: Path) -> None:
     stopped_ns = next(e.time_ns for e in entries_of(setup(), flown) if isinstance(e.item, NodeStopped))
     seen = json.loads(command(flown, "--until", f"{stopped_ns}ns", "--node", "n1", "--json").stdout)

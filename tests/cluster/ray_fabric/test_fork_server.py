@@ -48,6 +48,7 @@ def outcome(arguments, folder):
     return given, err, is_imported
 
 
+@pytest.mark.costly
 def test_a_fork_is_given_what_a_process_of_its_own_is(address, tmp_path):
     given, read, is_imported = outcome([], tmp_path)
     assert (given["variable"], read, is_imported) == ("client's", "input", False)
@@ -55,6 +56,7 @@ def test_a_fork_is_given_what_a_process_of_its_own_is(address, tmp_path):
         assert outcome(forked, tmp_path) == outcome(forked, tmp_path) == (given, read, True)
 
 
+@pytest.mark.costly
 def test_a_script_runs_although_the_server_has_failed_or_is_not_there(address, tmp_path):
     alone = outcome([], tmp_path)
     assert outcome(["-IS", str(CLIENT), str(address)], tmp_path) == alone

@@ -105,6 +105,7 @@ GARBAGE = (
 )
 
 
+@pytest.mark.costly
 def test_malformed_frames_are_counted_and_dropped(pair: Pair) -> None:
     """Whoever has the key and sends rubbish, a bug of ours say, must not bring a host down."""
     insider = pair.insider()
@@ -119,6 +120,7 @@ def test_malformed_frames_are_counted_and_dropped(pair: Pair) -> None:
     assert {beat.sender for beat in heard_by(pair, 0)} == {1}
 
 
+@pytest.mark.costly
 def test_late_turns_cost_a_modelled_cpu_no_capacity(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Turns are always a little late. If the next message began only then, a server would be slower than its model."""
     ends_ns, begun = list[int](), HostLoop._begun
@@ -139,6 +141,7 @@ def test_late_turns_cost_a_modelled_cpu_no_capacity(tmp_path: Path, monkeypatch:
     assert {later - earlier for earlier, later in pairwise(ends_ns)} == {MS}
 
 
+@pytest.mark.costly
 def test_a_steered_host_keeps_the_turns_of_a_busy_modelled_cpu(tmp_path: Path) -> None:
     setup = msgspec.structs.replace(SETUP, drain_ns=0)
     slow = Step("slow_cpu", SlowCpu(nodes=("n1",), time_ns=20 * MS), at_ns=100 * MS, for_ns=100 * MS)
@@ -150,6 +153,7 @@ def test_a_steered_host_keeps_the_turns_of_a_busy_modelled_cpu(tmp_path: Path) -
     assert [report.missed for report in reports] == [(), ()]
 
 
+@pytest.mark.costly
 def test_a_turn_that_makes_too_large_a_frame_sends_several(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
     """And what is too large by itself counts as dropped."""
     letters = [(0, 0, 1, Beat(0, number, 0)) for number in range(64)]
@@ -214,6 +218,7 @@ def test_the_half_of_a_torn_write_is_there_for_whatever_process_comes_next(pair:
         disk.close()
 
 
+@pytest.mark.costly
 def test_what_is_done_to_idle_nodes_is_recorded_with_its_own_time(pair: Pair) -> None:
     until(lambda: all(loop.nodes for loop in pair.loops), "both nodes")
     for number, loop in enumerate(pair.loops):
@@ -226,6 +231,7 @@ def test_what_is_done_to_idle_nodes_is_recorded_with_its_own_time(pair: Pair) ->
     assert resumed.time_ns >= asked_ns
 
 
+@pytest.mark.slow
 def test_a_host_that_got_no_processor_for_a_while_says_so(pair: Pair) -> None:
     """Few turns are late then, but much was due meanwhile: what was measured of times means nothing."""
     until(lambda: len(heard_by(pair, 0)) > 5, "the beacons")
@@ -236,6 +242,7 @@ def test_a_host_that_got_no_processor_for_a_while_says_so(pair: Pair) -> None:
     assert max(one.lag_p99_ns for one in traffic) > fabric.TOO_LATE_NS
 
 
+@pytest.mark.costly
 def test_what_is_late_in_the_warm_up_makes_no_host_late(tmp_path: Path) -> None:
     pair = Pair(msgspec.structs.replace(SETUP, warm_up_ns=3600 * SECOND), tmp_path)
     pair.loops[0].command(partial(time.sleep, 0.2))
@@ -257,6 +264,7 @@ def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path
     assert pair.loops[0].last_traffic.lag_p99_ns < ago_ns // 2
 
 
+@pytest.mark.costly
 def test_what_a_fault_did_is_known_while_it_lasts(pair: Pair) -> None:
     """For whoever is killed then."""
     cut = LinkRule(sources=(0,), targets=(1,), drop=True, injection=7)

@@ -47,6 +47,7 @@ def look(keys: Keys) -> Iterator[HostMonitor]:
         yield monitor
 
 
+@pytest.mark.slow
 def test_who_answers_no_more_is_silent_since_its_last_answer(look: HostMonitor, peers: list[Peer]) -> None:
     began_ns = time.monotonic_ns()
     for name, peer in zip("ab", peers, strict=True):
@@ -60,6 +61,7 @@ def test_who_answers_no_more_is_silent_since_its_last_answer(look: HostMonitor, 
     until(lambda: not look.silent())
 
 
+@pytest.mark.costly
 def test_two_that_answer_may_be_cut_off_from_each_other(
     look: HostMonitor, peers: list[Peer], monkeypatch: pytest.MonkeyPatch
 ) -> None:

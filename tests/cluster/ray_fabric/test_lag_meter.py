@@ -94,6 +94,7 @@ os.wait()
 """
 
 
+@pytest.mark.costly
 @skip_without("linux")
 def test_the_kernel_counts_the_wait_of_a_thread_that_shares_its_core():
     printed = subprocess.check_output([sys.executable, "-c", CROWDED], cwd=ROOT, timeout=PATIENCE_S)

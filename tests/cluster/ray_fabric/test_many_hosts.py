@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 PRELUDE = """
 import os, resource, zmq
 from splitbrain.cluster.ray_fabric.socket import Inbox, Outbox, allow_connections, new_keys
@@ -13,6 +15,7 @@ def run(code):
     return subprocess.run([sys.executable, "-c", PRELUDE + code], capture_output=True, text=True, check=False)
 
 
+@pytest.mark.costly
 def test_a_host_reaches_more_peers_than_zeromq_and_the_soft_limit_allow_by_default():
     done = run("""
 resource.setrlimit(resource.RLIMIT_NOFILE, (1024, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
@@ -26,6 +29,7 @@ os._exit(0)
     assert done.stdout == "1100\n", done.stderr
 
 
+@pytest.mark.costly
 def test_too_low_a_hard_limit_is_refused_with_its_remedies():
     error = run("resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024)); allow_connections(400)").stderr
     assert "FabricError: each of the run's 400 hosts needs 2,200 open files" in error

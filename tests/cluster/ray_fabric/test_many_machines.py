@@ -70,6 +70,7 @@ def lose_a_raylet(folder: Path, host_loss: str, how: str) -> dict[str, Any]:
     return said
 
 
+@pytest.mark.slow
 @pytest.mark.ray
 def test_a_machine_that_is_lost_stays_down_where_the_file_says_so(tmp_path: Path) -> None:
     """The run goes on without it; the journals of all the others come whole, their clocks within a bound."""
@@ -86,7 +87,7 @@ def test_a_machine_that_is_lost_stays_down_where_the_file_says_so(tmp_path: Path
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 class TestOtherRules:
     """Of what becomes of a run that loses a machine."""
 

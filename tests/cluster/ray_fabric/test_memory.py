@@ -52,7 +52,7 @@ def test_a_small_run_is_let_through() -> None:
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_private_ray_kills_no_run_for_the_memory_of_other_programs(tmp_path: Path) -> None:
     """With this threshold, Ray takes any machine for nearly full."""
     file = write(tmp_path, "{name: fits, cluster: {nodes: 1}, system: raft, workload: register, duration: 2s}")

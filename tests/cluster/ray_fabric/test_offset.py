@@ -57,6 +57,7 @@ def test_a_slow_way_back_widens_the_bound_and_never_falsifies_it(context: zmq.Co
     assert found.bound_ns >= 10 * MS
 
 
+@pytest.mark.slow
 def test_a_clock_that_does_not_answer_is_no_silent_wait(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     with pytest.raises(zmq.Again):
         measured(ClockProbe(context, new_keys(), f"tcp://{LOOPBACK}:9"))

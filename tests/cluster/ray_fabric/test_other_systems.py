@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 from unittest.mock import patch
 
+import pytest
+
 from splitbrain.cluster.free_memory import free_bytes
 
 HIDDEN = """
@@ -53,6 +55,7 @@ for package in (real, processes):
 """
 
 
+@pytest.mark.costly
 def test_the_modules_of_real_servers_can_be_imported_without_what_only_linux_has() -> None:
     code = HIDDEN + "import socket; del socket.AF_PACKET, socket.AF_NETLINK, socket.MSG_CMSG_CLOEXEC"
     said = subprocess.run([sys.executable, "-c", code + REAL_SERVERS], capture_output=True, text=True)
@@ -60,6 +63,7 @@ def test_the_modules_of_real_servers_can_be_imported_without_what_only_linux_has
     assert "processes.namespaces" in said.stdout
 
 
+@pytest.mark.costly
 def test_a_host_works_without_what_only_linux_has(tmp_path: Path) -> None:
     said = subprocess.run([sys.executable, "-c", HIDDEN + AS_A_HOST, tmp_path], capture_output=True, text=True)
     assert said.returncode == 0, said.stderr

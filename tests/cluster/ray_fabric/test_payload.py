@@ -5,6 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from splitbrain.cluster.ray_fabric.payload import pack
 from splitbrain.cluster.user_class import load_class
 
@@ -25,6 +27,7 @@ sys.stdout.buffer.write(pickle.dumps(pack(unpack(pickle.loads(sys.stdin.buffer.r
 """
 
 
+@pytest.mark.slow
 def test_files_of_the_users_own_come_with_what_they_imported_from_their_folder(tmp_path: Path) -> None:
     """There is no such folder where they are unpacked: by the coordinator, and then by a host."""
     (tmp_path / "near_it").mkdir()

@@ -93,6 +93,7 @@ def execute(run, node, command):
     until(lambda: ShellEnded in kinds(run, node), "the command's end")
 
 
+@pytest.mark.slow
 def test_other_nodes_go_on_while_the_faults_of_the_node_wait_in_order(run):
     run.host.deliver((0,), RunShell(2, "cp file seen; sync", 60 * SECOND, has_network=False))
     run.host.deliver((0,), PowerCut())
@@ -106,6 +107,8 @@ def test_other_nodes_go_on_while_the_faults_of_the_node_wait_in_order(run):
     assert run.file.with_name("seen").read_text() == "synced"
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("fails", [False, True])
 def test_a_host_ends_only_after_the_undo(run, fails):
     run.host.start_nodes({0: 1})
@@ -117,6 +120,7 @@ def test_a_host_ends_only_after_the_undo(run, fails):
     assert (kinds(run, 0), run.file.read_text()) == ([] if fails else [PowerLost], "synced")
 
 
+@pytest.mark.costly
 def test_an_undo_that_fails_ends_the_run(run):
     run.errors.append(error := FabricError("no space left"))
     run.host.start_nodes({0: 1})

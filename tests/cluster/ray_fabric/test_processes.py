@@ -133,7 +133,7 @@ def test_a_driver_killed_while_ray_starts_leaves_nothing(start_driver: Callable[
     assert not any(isinstance(item, FaultInjected) for item in kill_at(start_driver, 1.5))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(3600)
 def test_a_driver_killed_at_any_moment_leaves_a_readable_record_and_nothing_else(
     start_driver: Callable[[], Driver],

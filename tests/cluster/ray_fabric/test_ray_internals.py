@@ -144,6 +144,7 @@ def test_a_job_joins_its_cluster_unless_an_address_is_given(address, used, has_f
         assert seen == [(used, has_files)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("of_job", "niceness"), [("{}", "0"), ('{"RAY_worker_niceness": "5"}', "5")])
 def test_workers_of_a_cluster_have_normal_priority_unless_the_job_sets_it(of_job, niceness, init):
     os.environ[cluster_start.JOB] = f'{{"runtime_env": {{"env_vars": {of_job}}}}}'
@@ -193,6 +194,7 @@ def test_a_machine_without_a_node_is_refused_before_ray_waits(prefix, listening,
     init.assert_not_called()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("cause", "remedy"),
     [

@@ -24,7 +24,7 @@ from splitbrain.cluster.ray_fabric.socket import LOOPBACK, new_keys
 from splitbrain.experiments.run.runner import setup_of
 from splitbrain.experiments.run.trial import plan_of
 
-pytestmark = needs()
+pytestmark = [pytest.mark.costly, needs()]
 
 FILE = {
     "name": "records",
@@ -71,6 +71,7 @@ def hosted(folder, **settings):
     run.events = [entry.item for entry in run.entries]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("comes_back", "restart_within"), [(True, "10min"), (False, "300ms")])
 def test_the_wait_for_a_restart_records_only_its_outcome(tmp_path, comes_back, restart_within):
     with hosted(tmp_path, restart_within=restart_within) as run:
@@ -89,6 +90,7 @@ def test_the_wait_for_a_restart_records_only_its_outcome(tmp_path, comes_back, r
     assert max(entry.time_ns for entry in run.entries) < waiting_ns
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("settings", "outcome"), [({}, ProcessExited), ({"restart": "50ms"}, ServerNotReady)])
 def test_an_exit_ends_the_wait_unless_the_server_restarts(tmp_path, settings, outcome):
     command = "until [ -e go ]; do sleep 0.01; done; exit 1"
@@ -103,6 +105,7 @@ def test_an_exit_ends_the_wait_unless_the_server_restarts(tmp_path, settings, ou
     assert {ProcessExited, ServerNotReady} & set(map(type, run.events)) == {outcome}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("syncs", [True, False])
 @pytest.mark.parametrize(
     ("fault", "impairments"),

@@ -30,6 +30,7 @@ def sleeper(tmp_path: Path) -> Callable[..., subprocess.Popen[bytes]]:
     return start
 
 
+@pytest.mark.slow
 def test_it_kills_what_carries_the_mark_or_logs_into_the_folder_and_nothing_else(
     tmp_path: Path, sleeper: Callable[..., subprocess.Popen[bytes]]
 ) -> None:

@@ -49,6 +49,7 @@ def gone(folder: Path) -> None:
     until(lambda: not folder.exists(), "the folder's end")
 
 
+@pytest.mark.costly
 def test_the_folder_goes_with_the_last_process(start: Start, folder: Path) -> None:
     first, second = start("n1"), start("n2")
     first.communicate("over\n")
@@ -57,6 +58,7 @@ def test_the_folder_goes_with_the_last_process(start: Start, folder: Path) -> No
     gone(folder)
 
 
+@pytest.mark.costly
 def test_the_next_process_of_a_host_ends_the_one_before(start: Start) -> None:
     """That was killed on a machine that was cut off, and had not heard of it."""
     before, other = start("n1"), start("n2")

@@ -115,7 +115,7 @@ def test_the_next_step_waits_until_the_nodes_run(first):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_a_slow_import_happens_before_time_0_and_faults_end_with_their_restarts(tmp_path):
     imports = tmp_path / "imports"
@@ -133,7 +133,7 @@ def test_a_slow_import_happens_before_time_0_and_faults_end_with_their_restarts(
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_the_outage_of_a_host_that_exits_ends_when_its_node_runs(tmp_path):
     (tmp_path / "exits.py").write_text(EXITS_ONCE.format(mark=str(tmp_path / "mark")))

@@ -85,7 +85,7 @@ def heavy_load():
         yield
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(0)  # the result depends on what else the machine does, so CI leaves it out
 @pytest.mark.parametrize("number", range(20))
 def test_under_heavy_load_a_run_begins_or_fails_with_a_reason_within_two_minutes(number, tmp_path):

@@ -64,7 +64,7 @@ def test_a_task_that_gets_its_core_late_has_the_same_deadline(ray_session, monke
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 def test_tasks_get_their_deadline_after_its_actor_was_killed(ray_session):
     started = started_tasks.StartedTasks(deadline_s := time.monotonic() + 600)
     os.kill(tasks.ray.get(started._actor.__ray_call__.remote(lambda _: os.getpid())), signal.SIGKILL)
@@ -182,7 +182,7 @@ def die_at_first(folder, deaths, number):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 class TestLostWorkers:
     def test_a_repeated_task_does_not_wait_for_the_backlog(self, ray_session, tmp_path, monkeypatch):

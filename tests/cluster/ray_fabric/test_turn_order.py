@@ -88,6 +88,7 @@ def sent_during_commits(setup: Setup, folder: Path) -> list[Sent]:
     return sent
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("is_real", [False, True])
 def test_entries_leave_before_the_leader_writes_and_answers_after_a_follower_has(tmp_path: Path, is_real: bool) -> None:
     sent = sent_during_commits(replace(SETUP, disk=DiskModel(fsync_ns=0, real=is_real)), tmp_path)

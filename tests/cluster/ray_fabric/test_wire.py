@@ -97,6 +97,8 @@ def test_a_frame_that_is_too_large_is_refused_and_costs_nobody_the_connection(
     assert next_of(inbox) == largest
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("intruder", ["no keys", "keys of its own", "the other run's"])
 def test_a_peer_without_the_runs_key_gets_nothing_in(context: zmq.Context[zmq.Socket[bytes]], intruder: str) -> None:
     """And it disturbs nobody who may speak."""
@@ -115,6 +117,7 @@ def test_a_peer_without_the_runs_key_gets_nothing_in(context: zmq.Context[zmq.So
     assert next_of(inbox) == b"from inside"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("curve", [False, True])
 def test_a_peer_without_the_runs_key_gets_nothing_out(context: zmq.Context[zmq.Socket[bytes]], curve: bool) -> None:
     """Somebody who listens where a host is expected can't finish the handshake, and no frame leaves for it."""
@@ -129,6 +132,7 @@ def test_a_peer_without_the_runs_key_gets_nothing_out(context: zmq.Context[zmq.S
     assert socket.poll(400) == 0
 
 
+@pytest.mark.costly
 def test_knowing_who_listens_is_not_enough(context: zmq.Context[zmq.Socket[bytes]]) -> None:
     """The public half is told within the run only; even so the secret half is what opens the way out."""
     keys = new_keys()
@@ -167,6 +171,7 @@ letters = st.lists(
 )
 
 
+@pytest.mark.costly
 @given(letters)
 def test_a_frame_gives_back_what_was_put_in(sent: list[tuple[int, int, int, Message]]) -> None:
     assert CODEC.decode(CODEC.encode(sent)) == sent

@@ -14,6 +14,7 @@ ELSEWHERE = Path(__file__).parents[2] / "support/fabrics/without_linux"
 ROOT = Path(__file__).parents[3]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fabric", ["sim", pytest.param("ray", marks=pytest.mark.ray)])
 def test_a_run_needs_nothing_that_only_linux_has(fabric: str, tmp_path: Path) -> None:
     """No eventfd, no fdatasync, no affinity, no /proc: neither in the command nor in the hosts that it starts."""

@@ -68,6 +68,7 @@ print(open(f"/proc/self/fd/{file}").read(), len(os.listdir("/proc/self/task"))),
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_program_sees_the_same_as_on_linux(name):
     assert_conforms(PRELUDE + PROGRAMS[name])

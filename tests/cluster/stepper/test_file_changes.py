@@ -75,6 +75,7 @@ def run(code, out, *, is_guarded=True, **options):
         return run_to_exit(node, command_for(f"import os; out = {str(out)!r}\n{code}"), is_guarded=is_guarded)
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("code", "name"), CHANGES.items())
 def test_a_change_outside_the_node_is_named_before_it_happens(out, code, name):
     before = state_of(out)
@@ -101,6 +102,7 @@ def test_a_set_up_may_write_anywhere(out):
     assert (out / "new").exists()
 
 
+@pytest.mark.costly
 def test_a_change_sets_the_times_when_it_is_made():
     assert "True True" in assert_conforms(TIMES)
 

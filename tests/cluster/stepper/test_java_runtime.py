@@ -10,7 +10,7 @@ from support.stepper import ENVIRONMENT, new_node, run_to_exit
 
 import splitbrain
 
-pytestmark = skip_without("virtual-servers", "javac")
+pytestmark = [pytest.mark.costly, skip_without("virtual-servers", "javac")]
 
 PRINT_FLAGS = "-XX:+PrintFlagsFinal -version"
 ECHO = """import json, sys
@@ -34,6 +34,7 @@ def flag(name, output):
     return re.search(rf" {name} += (\w+)", output)[1]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     "command",
     [
@@ -51,6 +52,7 @@ def test_the_users_options_stay_and_win(command):
     assert flag("BackgroundCompilation", output) == "true"
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "command", ['env -i "$(command -v java)" ', 'ln -s "$(command -v java)" db; ./db ', "javac -J"]
 )
@@ -73,7 +75,7 @@ def test_another_program_of_that_name_keeps_its_arguments():
     assert in_node("cp /bin/echo java; ./java a b") == "a b\n"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(("java_batch", "in_background"), [(False, "true"), (True, "false")])
 @pytest.mark.parametrize("kind", ["server", "program"])
 def test_java_compiles_in_the_background_only_without_java_batch(tmp_path, kind, java_batch, in_background):

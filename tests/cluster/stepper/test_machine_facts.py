@@ -42,11 +42,13 @@ def facts_across_a_crash(node):
     return (before + run_to_exit(node, command_for(LINUX_CALLS + FACTS))).splitlines()
 
 
+@pytest.mark.costly
 def test_two_nodes_with_one_seed_see_the_same():
     with new_node() as first, new_node() as second:
         assert facts_across_a_crash(first) == facts_across_a_crash(second)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("expression", "printed"),
     [

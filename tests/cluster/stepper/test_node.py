@@ -97,14 +97,14 @@ def test_a_call_that_is_not_emulated_is_named():
         run_in_node("import ctypes; ctypes.CDLL(None).msgrcv(0, 0, 0, 0, 0)")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_spin_loop_is_named_with_its_program():
     with new_node() as node, pytest.raises(CannotStep, match="in `sh`, a thread computes without ever waiting"):
         shell(node, "while :; do :; done")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_this_folder_passes_under_sanitizers():
-    command = [sys.executable, "-m", "pytest", "-q", "-m", "not long", Path(__file__).parent]
+    command = [sys.executable, "-m", "pytest", "-q", "-m", "not slow", Path(__file__).parent]
     done = subprocess.run(command, env=os.environ | {"SPLITBRAIN_SANITIZE": "1"}, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout

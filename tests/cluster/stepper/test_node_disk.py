@@ -87,12 +87,14 @@ def machine():
         yield Machine(node)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("way", SYNCS)
 def test_a_sync_takes_its_time_and_keeps_only_what_came_before(machine, way):
     assert machine.run(f"{SYNCS[way]}; os.pwrite(file, b'later', 0)", NodeImpairments(fsync_extra_ns=40 * MS)) == "43"
     assert machine.durable() == b"new"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("way", [way for way in SYNCS if way != "sync"])
 def test_a_failed_sync_keeps_nothing(machine, way):
     assert machine.run(SYNCS[way], NodeImpairments(fsync_fails=True)) == "EIO"
@@ -104,6 +106,7 @@ def test_each_sync_draws_its_own_time(machine):
     assert int(machine.run("for _ in range(200): os.fsync(file)", slow)) == pytest.approx(200 * 43, rel=0.25)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("write", "durable"),
     [
@@ -148,6 +151,7 @@ def test_files_beyond_disk_size_end_the_run():
         Machine(node, disk_size=65536).run("for _ in range(99): os.write(file, bytes(4096))")
 
 
+@pytest.mark.costly
 def test_a_sync_keeps_any_kind_of_change(machine):
     assert machine.run(LINUX_CALLS + RANDOM_CHANGES).isdigit()
     assert machine.disk.model.lose_power().lost_bytes == {}
@@ -169,6 +173,7 @@ def test_temporary_files_lose_power_too_but_the_users_files_there_do_not(tmp_pat
     assert (tmp_path / "mine").read_text() == "a\n"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("code", "outcome"),
     [

@@ -33,6 +33,7 @@ def first_output(code, paused_seconds):
     return None
 
 
+@pytest.mark.costly
 @settings(max_examples=25)
 @given(st.sampled_from(INTERRUPTED + KEEP_DEADLINE + KEEP_TIME_LEFT), st.integers(1, 6), st.sets(st.integers(1, 8)))
 def test_a_wait_ends_at_the_resume_at_its_deadline_or_after_its_time_without_pauses(call, timeout_s, paused):

@@ -3,6 +3,7 @@
 import subprocess
 from pathlib import Path
 
+import pytest
 from support.requirements import require
 from support.stepper import LINUX_CALLS, command_for, new_node, run_on_linux, run_to_exit
 
@@ -44,6 +45,7 @@ def test_it_spins_equally_often_in_each_run():
     assert run_preloaded(*command_for(SPINS), "polls") == run_preloaded(*command_for(SPINS), "polls")
 
 
+@pytest.mark.costly
 def test_the_random_device_of_cpp_follows_the_seed(tmp_path):
     require("c++")
     program = str(tmp_path / "random")

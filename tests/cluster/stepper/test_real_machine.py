@@ -70,6 +70,7 @@ def test_a_lack_of_memory_for_files_is_no_error_of_the_server(write):
             run_to_exit(node, command_for(code))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("limit", "call"),
     [
@@ -118,6 +119,7 @@ def test_many_steps_do_not_carry_a_clock_ahead():
         assert node.wake_ns < 2 * MS
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("call", ["sendfile(writer, source, None, 16)", "splice(source, writer, 16)"])
 def test_random_bytes_follow_the_seed_however_they_are_copied(call):
     code = SEND_RANDOM_BYTES.format(call=call)

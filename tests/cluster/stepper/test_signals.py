@@ -8,6 +8,8 @@ from support.stepper import assert_conforms, run_in_node
 PROGRAMS = Path(__file__).with_name("programs")
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "name",
     [
@@ -23,6 +25,7 @@ def test_a_program_sees_what_it_sees_on_linux(name):
     assert_conforms(PROGRAMS / name)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", [1, 2, 3])
 @pytest.mark.parametrize(("stopped_s", "woken_s"), [(3, 10), (30, 31)])
 def test_a_stopped_sleep_keeps_its_deadline(seed, stopped_s, woken_s):

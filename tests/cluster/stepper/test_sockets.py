@@ -15,6 +15,8 @@ ONE_NODE = [f"{PROGRAM} serve & exec {PROGRAM} 127.0.0.1"]
 TWO_NODES = [f"exec {PROGRAM} 10.77.0.2", f"exec {PROGRAM} serve"]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("commands", [ONE_NODE, TWO_NODES], ids=["one node", "two nodes"])
 def test_sockets_conform(commands):
     require("virtual-servers")
@@ -22,6 +24,7 @@ def test_sockets_conform(commands):
     assert stepped(commands)[0].splitlines() == on_linux(commands).splitlines()
 
 
+@pytest.mark.slow
 def test_accept_queues_conform():
     require("virtual-servers")
     require("unshare")
@@ -32,11 +35,13 @@ def test_accept_queues_conform():
     assert stepped(commands)[0].splitlines() == seen
 
 
+@pytest.mark.slow
 def test_all_packets_repeat():
     require("virtual-servers")
     assert stepped(TWO_NODES) == stepped(TWO_NODES)
 
 
+@pytest.mark.costly
 def test_ss_lists_sockets_with_their_processes():
     """Galera's script for state transfers waits for that."""
     for needed in ("virtual-servers", "unshare", "ss"):

@@ -135,6 +135,8 @@ child(lambda: os.write(w, b'x')); print(os.read(r, 1))""",
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("case", CASES)
 def test_a_wait_conforms(case):
     assert_conforms(PRELUDE + CASES[case])
@@ -152,6 +154,7 @@ def test_a_poll_that_does_not_wait_sees_a_close():
     assert run_in_node(PRELUDE + code) == "True\n"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "case", ["errors", "shared", "requeue", "robust", "inheriting", "robust-inheriting", "first-thread-exits"]
 )

@@ -56,6 +56,7 @@ def without_leader(seconds, **fields):
     return down(seconds).having(outages=(outage,))
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("title", "make", "text"),
     [
@@ -79,6 +80,7 @@ def test_a_column_has_the_median_of_the_seeds(title, make, text):
     assert columns(block(list(map(make, SIZES)), cut()))[title][0] == text
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("title", "make", "text"),
     [

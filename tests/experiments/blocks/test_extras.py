@@ -61,6 +61,7 @@ def test_a_block_gets_no_column_for_outcomes_that_its_words_already_say():
     assert (block.groups, block.words) == ((), ("no impact", "no impact; done after 2 s"))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("make", "sizes", "expected"),
     [

@@ -107,6 +107,7 @@ def test_what_is_wrong_is_one_line_and_exit_code_2(tmp_path: Path, text: str, op
     assert len(output.strip().splitlines()) == 1
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("model", models())
 def test_every_model_can_be_named(tmp_path: Path, model: str) -> None:
     """On a history that it may not understand: it is judged, or refused with one line."""
@@ -172,6 +173,7 @@ def test_standard_input_and_pipes(tmp_path: Path) -> None:
     assert json.loads(named.output)["valid"] is False
 
 
+@pytest.mark.costly
 def test_the_time_that_reading_takes_counts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checking, "read_history", lambda *_, **__: time.sleep(600))
     found = answer(tmp_path, WRITE, "--model", "register", "--timeout", "10ms")
@@ -273,6 +275,7 @@ def test_a_bound_that_does_not_fit_is_refused(tmp_path: Path, model: str, within
     assert says in output
 
 
+@pytest.mark.costly
 def test_within_replaces_the_bounds_of_the_checkers_of_a_run(tmp_path: Path) -> None:
     store = tmp_path / "runs"
     splitbrain("run", write(tmp_path), store=store)
@@ -301,6 +304,7 @@ def test_a_bank_that_has_lost_all_accounts_is_invalid(tmp_path: Path, nothing: s
 VALUES = ("true", "false", "0", "1", "2", "[true]", "[1]", "[true, 1]")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("other", ["null", "true", "1"])
 @pytest.mark.parametrize("initial", VALUES)
 @pytest.mark.sampled(every=4)

@@ -63,6 +63,7 @@ def set_history(rng: Random) -> list[Operation]:
     return sorted(history, key=lambda entry: entry.invoke_ns)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("bound_ns", [0, 1])
 @pytest.mark.parametrize(
     ("model", "generate"), [(KeyValue(), register_history), (Set(), set_history)], ids=["kv", "set"]
@@ -100,6 +101,7 @@ def session_history(rng: Random, change: str) -> list[Operation]:
     return history
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("is_causal", [False, True])
 @pytest.mark.parametrize("change", ["write", "append"])
 def test_the_suspect_sessions_are_those_with_a_contradiction(change: str, is_causal: bool) -> None:

@@ -25,6 +25,7 @@ def runs():
         yield [(whole, stack.enter_context(lengthened(whole))) for whole in map(a_run, range(3))]
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("name", sorted(CHECKERS))
 def test_what_lies_on_disk_gets_the_verdict_of_what_is_held(name, runs, monkeypatch):
     monkeypatch.setattr(long_history, "HELD", 25)

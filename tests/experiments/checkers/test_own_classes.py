@@ -42,6 +42,7 @@ CHECK = """
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "head",
     [

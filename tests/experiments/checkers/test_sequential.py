@@ -75,7 +75,8 @@ def drawn(seed: int, longest: int) -> tuple[list[Operation], Any]:
     return sorted(changed, key=lambda one: one.invoke_ns), initial
 
 
-@pytest.mark.parametrize(("seeds", "longest"), [(1_200, 11), pytest.param(30_000, 16, marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize(("seeds", "longest"), [(1_200, 11), pytest.param(30_000, 16, marks=pytest.mark.slow)])
 def test_a_history_is_valid_iff_some_interleaving_explains_it(seeds: int, longest: int) -> None:
     seen = Counter[Any]()
     for seed in range(seeds):
@@ -95,6 +96,7 @@ def _narrow_searches_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(search, "CHECK_CLOCK_EVERY", 2)
 
 
+@pytest.mark.costly
 @pytest.mark.usefixtures("_narrow_searches_at_once")
 def test_the_narrower_searches_change_no_verdict() -> None:
     for seed in range(300):
@@ -136,6 +138,7 @@ def test_a_read_may_return_what_is_written_later() -> None:
     assert sequential(in_turn((0, "read", "x", 1), (1, "write", "x", 1))).valid is True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("lag", "values"), [(20, None), (0, 5)], ids=["stale", "values-repeat"])
 def test_a_long_history_of_many_processes_is_decided(lag: int, values: int | None) -> None:
     assert sequential(lagging(1, 3_000, lag=lag, processes=12, keys=5, values=values)).valid is True

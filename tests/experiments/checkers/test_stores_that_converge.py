@@ -34,6 +34,7 @@ def verdicts(tmp_path: Path, file: dict[str, Any], check: Any, **sets: Any) -> l
     return [verdict for run in runs for verdict in run.verdicts.values()]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("check", "valid"), [("convergence", {True, "unknown"}), ({"convergence": {"within": "2s"}}, {True})]
 )
@@ -42,6 +43,7 @@ def test_its_replicas_have_a_while_to_agree(tmp_path: Path, check: Any, valid: s
     assert {verdict.valid for verdict in verdicts(tmp_path, EVENTUAL, check)} <= valid
 
 
+@pytest.mark.costly
 def test_a_write_on_its_way_to_another_continent_is_not_lost(tmp_path: Path) -> None:
     for seed in SEEDS:
         found = found_without_final_reads(BY_REGION | {"check": ["writes-kept"], "seed": seed})

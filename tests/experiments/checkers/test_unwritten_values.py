@@ -47,6 +47,7 @@ def passing_models(calls):
     return passing
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("calls", "models", "blind"),
     [

@@ -68,6 +68,7 @@ def file_of(workload: str, *checkers: str) -> dict[str, object]:
     }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workload", [name for name in MEANT if name != "set"])  # linearizable only on etcd
 @pytest.mark.sampled(every=4)
 def test_none_that_a_workload_may_name_accuses_a_right_system(workload: str, tmp_path: Path) -> None:
@@ -76,6 +77,7 @@ def test_none_that_a_workload_may_name_accuses_a_right_system(workload: str, tmp
     assert not [name for name, verdict in run.verdicts.items() if verdict.valid is False]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workload", MEANT)
 @pytest.mark.sampled(every=4)
 def test_all_others_of_operations_are_refused(workload: str, tmp_path: Path) -> None:

@@ -25,6 +25,7 @@ def test_each_claim_has_its_chapter():
     assert sorted(path.stem for path in CHAPTERS.glob("*.yaml")) == [claim.id for claim in CLAIMS]
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.id)
 def test_a_chapter_fits_its_experiment(claim, tmp_path):
     chapter = chapter_of(claim.id)
@@ -66,6 +67,7 @@ def test_no_chapter_or_experiment_refers_to_a_text_that_the_reader_lacks():
     assert [file.name for file in files if re.search(r"(?i)\b((the|a) text|texts)\b", file.read_text())] == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.id)
 @pytest.mark.sampled(every=4)
 def test_what_a_question_runs_is_a_command(claim, tmp_path):

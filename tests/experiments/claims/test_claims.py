@@ -16,6 +16,8 @@ from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.tools.learn.claims.runs import run
 from splitbrain.experiments.tools.learn.claims.table import CLAIMS
 
+pytestmark = pytest.mark.costly
+
 
 def claimed(name, tmp_path):
     """The claims of the table that a file speaks of; others are a protocol's own."""
@@ -23,6 +25,7 @@ def claimed(name, tmp_path):
     return {claim.id for plan in plans for claim in plan.claims if claim.id.startswith("C")}
 
 
+@pytest.mark.slow
 def test_each_file_with_a_claim_stands_in_its_row(tmp_path):
     rows = {name: claim.id for claim in CLAIMS for name in claim.experiments if not claim.statements}
     for name in names_of_experiments():
@@ -52,6 +55,7 @@ def test_the_same_call_copies_equal_runs_into_a_new_group(tmp_path):
     assert f"reused {len(runs) - 1} of {len(runs)} runs" in again.err
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("late", "runs", "runs_later"), [(1, 3, 5), (4, 4, 6)])
 def test_a_run_that_its_machine_did_not_keep_up_with_is_run_again(tmp_path, monkeypatch, late, runs, runs_later):
     run_plan, calls = runner.run_plan, count()

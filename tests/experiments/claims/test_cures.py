@@ -73,7 +73,7 @@ def with_variant(claim, changes=None):
     }
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("claim", [claim for claim in CLAIMS if claim.id in WITHOUT], ids=lambda claim: claim.id)
 def test_a_file_is_ok_with_its_cure_and_not_without(claim, tmp_path):
     for code, changes in ((0, None), (1, WITHOUT[claim.id][1])):
@@ -82,7 +82,7 @@ def test_a_file_is_ok_with_its_cure_and_not_without(claim, tmp_path):
         assert splitbrain("run", file, "--json", store=tmp_path / "runs").code == code
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("claim", [claim for claim in CLAIMS if claim.id in WHOLE_FILES], ids=lambda claim: claim.id)
 def test_a_row_over_all_runs_is_ok_with_its_cause_and_not_without(claim, tmp_path):
     small, without = WHOLE_FILES[claim.id]

@@ -71,6 +71,7 @@ def test_each_statement_stands_under_its_kind_with_its_subject_and_input():
     assert row.text_words == "0 of 1 hold"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("claim", [claim for claim in CLAIMS if not claim.statements], ids=lambda claim: claim.id)
 def test_the_catalogue_marks_each_headline_and_says_what_each_value_is(claim):
     files = {name: yaml.safe_load((CATALOG / f"{name}.yaml").read_text())["claim"] for name in claim.experiments}

@@ -143,6 +143,7 @@ def losses(counts, item="write", **more):
     return [{"impact": losing(count, item, **more)} for count in counts]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("item", [*(item.name for item in ITEMS), "record"])
 @pytest.mark.parametrize("fabric", ["sim", "ray"])
 def test_one_proven_loss_of_any_item_fails(item, fabric):
@@ -151,6 +152,7 @@ def test_one_proven_loss_of_any_item_fails(item, fabric):
     assert found.reason == f"b loses 1 {item} in 1 of 5 runs, not 0"
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("metric", [name for name, metric in METRICS.items() if metric.is_anomaly])
 def test_a_declared_metric_counts_by_the_same_rule(metric):
     a, b = ([{"metrics": {metric: count}} for count in counts] for counts in (NONE, [0, 0, 1, 0, 0]))
@@ -259,6 +261,7 @@ def test_new_stale_reads_on_ray(reads, age_ms, lag_ms, plan, outcome):
     assert gate(a, b, fabric="ray", plan=plan, metrics=["stale_reads_share"]).outcome == outcome
 
 
+@pytest.mark.costly
 def test_doubles_have_a_phrase_and_fail_the_gate_but_not_the_run(tmp_path):
     ran = splitbrain("run", write(tmp_path, QUEUE), "--jobs", 1, "--json", store=tmp_path)
     once, twice = (run["metrics"]["doubled_messages"] for run in ran.document["runs"])
@@ -269,6 +272,7 @@ def test_doubles_have_a_phrase_and_fail_the_gate_but_not_the_run(tmp_path):
     assert f"gate failed: twice duplicates {twice:.0f} messages, not 0" in compared.out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("web", "outcome"), [("Rare", "failed"), ("Rarer", "failed"), ("Web", "passed")])
 def test_a_new_error_in_few_requests_does_not_pass(web, outcome, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -279,6 +283,7 @@ def test_a_new_error_in_few_requests_does_not_pass(web, outcome, tmp_path, monke
     assert compared.document["gate"]["outcome"] == outcome
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "outcomes"),
     [
@@ -297,6 +302,7 @@ def test_an_edit_of_the_code_is_another_design(edit, outcomes, tmp_path):
     assert any(f"gate {outcome}" in screen for outcome in outcomes)
 
 
+@pytest.mark.slow
 def test_room_for_a_loss_of_availability_leaves_the_gate_undecided(tmp_path):
     """A crash hits the leader with some seeds only, so the availability varies by points."""
     (tmp_path / "app.py").write_text(FRONT_END)
@@ -319,6 +325,8 @@ def gate_on(text, tmp_path, *options):
     return said.document["gate"], said.code
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("metric", "outcome", "code"), [("availability", "undecided", 1), ("writes_lost", "failed", 1)]
 )
@@ -328,6 +336,7 @@ def test_a_gate_that_is_limited_to_other_metrics_does_not_pass_beside_a_loss(met
     assert "lost writes" in gate["reason"]
 
 
+@pytest.mark.costly
 def test_new_stale_reads_of_carts_fail_the_gate(tmp_path):
     gate, _ = gate_on(CARTS, tmp_path)
     assert (gate["outcome"], "stale carts" in gate["reason"]) == ("failed", True)
@@ -342,6 +351,7 @@ def test_a_declared_share_of_stale_reads_counts_however_small_it_is(name, share,
     assert gate_of(compare_sides([Runs("a", a), Runs("b", b)], with_shift=False), "worse").outcome == outcome
 
 
+@pytest.mark.slow
 def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
     """The same seeds show no deleted value once the replicas have had time to converge."""
     early, _ = gate_on(LAGGING_DELETES, tmp_path)
@@ -355,6 +365,7 @@ def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
     assert late["outcome"] == "passed"
 
 
+@pytest.mark.slow
 def test_a_deleted_value_that_all_servers_return_counts_although_others_still_lag(tmp_path):
     gate, _ = gate_on(DROPPED_TOMBSTONES, tmp_path)
     (_, grace) = sorted(find_runs(tmp_path / "runs", "@last-group"), key=lambda run: run.plan.place)
@@ -362,6 +373,7 @@ def test_a_deleted_value_that_all_servers_return_counts_although_others_still_la
     assert (gate["outcome"], "resurrected values" in gate["reason"]) == ("failed", True)
 
 
+@pytest.mark.costly
 def test_a_removal_from_a_cart_that_only_lags_is_not_proven(tmp_path):
     splitbrain("run", write(tmp_path, LAGGING_REMOVALS), "--jobs", 1, store=tmp_path / "runs")
     runs = [run.summary for run in find_runs(tmp_path / "runs", "@last-group")]
@@ -370,6 +382,7 @@ def test_a_removal_from_a_cart_that_only_lags_is_not_proven(tmp_path):
     assert all(run.impact.proven_remnants == {"items_returned": 0} for run in returning)
 
 
+@pytest.mark.costly
 def test_items_that_a_union_of_carts_brings_back_everywhere_are_proven(tmp_path):
     text = LAGGING_REMOVALS.replace("push_every: 20s", "conflicts: merge, push_every: 7s").replace("repeat: 3", "")
     splitbrain("run", write(tmp_path, text), store=tmp_path / "runs")

@@ -11,6 +11,8 @@ from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.answer.sentences import sentence
 from splitbrain.experiments.views.designs.usual_numbers import usual_numbers
 
+pytestmark = pytest.mark.costly
+
 BUSY = stalls(500, 40, count=60, every_ms=45)
 NOW_AND_THEN = stalls(1_500, 40, count=2, every_ms=1_000)
 SHORT = {"duration": "3s"}
@@ -27,6 +29,7 @@ def gate(a, b, fail_on="worse", **options):
     return gate_of(compare_sides([a, b], **options), fail_on)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("metrics", [(), ("latency_mean_ms",)], ids=["users", "metric"])
 @pytest.mark.parametrize("keys", [{}, CLOSED_LOOP], ids=["rate", "closed loop"])
 def test_the_same_stalls_fail_a_gate_only_if_no_host_reports_them(keys, metrics, tmp_path):
@@ -61,6 +64,7 @@ def test_a_failed_check_fails_a_gate_however_late_the_machine_was(tmp_path):
     assert "fails check linearizable" in gate(side("strict", tmp_path, **keys), loose).reason
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_reported", "word"), [(True, "unknown"), (False, "worse")])
 def test_an_expectation_that_lag_has_failed_is_no_change(is_reported, word, tmp_path):
     keys = {"expect": ["latency_p50_ms < 10ms"], "seeds": 10}

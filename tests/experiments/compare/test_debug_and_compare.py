@@ -13,6 +13,7 @@ POOL = 400  # runs: half of them before the change, half after it, by the same s
 COMPARISONS = 200
 
 
+@pytest.mark.costly
 def test_a_small_change_is_found_and_one_that_does_not_matter_is_not(tmp_path: Path) -> None:
     pools = recorded(tmp_path, ("before", "unrelated", "slower"), seeds=5)
     comparison = compare_sides([Runs(name, list(pool.values())) for name, pool in pools.items()])
@@ -34,7 +35,7 @@ def pools(tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[int, objec
     return recorded(tmp_path_factory.mktemp("pool"), ("before", "slower"), seeds=POOL // 2)  # type: ignore[return-value]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(7200)
 class TestPool:
     def test_the_change_is_one_of_about_a_quarter(self, pools: dict[str, Pool]) -> None:

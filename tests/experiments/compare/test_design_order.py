@@ -50,6 +50,7 @@ def test_an_empty_key_is_refused(option):
 NUMBERS = st.none() | st.sampled_from([2, 10, 30])
 
 
+@pytest.mark.costly
 @settings(max_examples=25)
 @given(
     rows=st.lists(st.tuples(NUMBERS, NUMBERS), min_size=2, max_size=5),

@@ -26,15 +26,18 @@ POSITIVE = st.floats(1e-3, 1e6)
 
 
 class TestStudent:
+    @pytest.mark.costly
     @given(DEGREES, st.floats(-60, 60))
     @example(32, 2**-24)
     def test_the_distribution_is_scipys(self, df: float, t: float) -> None:
         assert two_sided_p(t, df) == pytest.approx(2 * scipy.stats.t.sf(abs(t), df), rel=1e-8, abs=1e-300)
 
+    @pytest.mark.slow
     @given(DEGREES, st.floats(0.51, 0.99999))
     def test_the_quantile_is_scipys(self, df: float, probability: float) -> None:
         assert quantile(probability, df) == pytest.approx(scipy.stats.t.ppf(probability, df), rel=1e-7)
 
+    @pytest.mark.slow
     @given(st.floats(0, 1), st.floats(0.3, 50), st.floats(0.3, 50))
     def test_the_incomplete_beta_function_is_scipys(self, x: float, a: float, b: float) -> None:
         assert incomplete_beta(x, a, b) == pytest.approx(scipy.stats.beta.cdf(x, a, b), rel=1e-7, abs=1e-12)
@@ -48,6 +51,7 @@ class TestStudent:
 
 
 class TestPairs:
+    @pytest.mark.costly
     @given(st.lists(st.tuples(POSITIVE, POSITIVE), min_size=3, max_size=12))
     def test_it_is_the_t_test_of_the_log_ratios(self, pairs: list[tuple[float, float]]) -> None:
         a, b = ([pair[place] for pair in pairs] for place in (0, 1))
@@ -87,6 +91,8 @@ class TestPairs:
         found = estimate(Values([2.0, 2.1][:pairs], [3.0, 3.3][:pairs], paired=True), method="logs")
         assert (found.p, found.spread, found.low, found.high) == (None, None, float("-inf"), float("inf"))
 
+    @pytest.mark.costly
+    @pytest.mark.sampled(every=2)
     @pytest.mark.parametrize("pairs", range(3, 9))
     def test_the_same_change_in_every_pair_is_judged_by_the_sign_test(self, pairs: int) -> None:
         found = estimate(Values([2.0] * pairs, [4.0] * pairs, paired=True), method="logs")
@@ -98,6 +104,7 @@ class TestPairs:
 
 
 class TestUnpaired:
+    @pytest.mark.costly
     @given(st.lists(POSITIVE, min_size=3, max_size=9), st.lists(POSITIVE, min_size=3, max_size=9))
     def test_it_is_the_more_cautious_of_welchs_and_students_test(self, a: list[float], b: list[float]) -> None:
         found = estimate(Values(a, b, paired=False), method="logs")
@@ -197,6 +204,7 @@ class TestRunsNeeded:
         assert runs_needed(found, 0.0) is None
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("runs", "paired"), [(3, True), (5, True), (8, True), (5, False), (8, False)])
 def test_in_nineteen_of_twenty_tries_the_interval_holds_the_truth(runs: int, paired: bool) -> None:
     """Runs whose truth is known: side b is 25% slower, each run 10% off by luck, half of it shared by a seed."""

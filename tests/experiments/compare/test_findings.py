@@ -17,6 +17,7 @@ def verdict(old, new, **more):
     return result(compared(*([table(seed, harms, hits=0) for seed in range(8)] for harms in (old, new)), **more))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("kind", ["slow", "stale"])
 def test_the_users_who_lose_most_are_not_said_to_be_the_only_ones(kind):
     text = verdict([], [Harm(kind, 0, "read", 1), Harm(kind, 1, "read", 3)])
@@ -24,6 +25,7 @@ def test_the_users_who_lose_most_are_not_said_to_be_the_only_ones(kind):
     assert "other users are affected too" not in verdict([], [Harm(kind, 0, "read", 1)])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("is_bound", [0, 1])
 def test_a_loss_that_only_the_metric_shows_may_be_a_lag(is_bound):
     metrics = [{"writes_lost": count, "writes_lost_is_bound": is_bound} for count in (0, 5)]

@@ -12,6 +12,8 @@ from splitbrain.experiments.compare.answer.gate import gate_of
 from splitbrain.experiments.compare.answer.verdict import outcome_records, result
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 
+pytestmark = pytest.mark.costly
+
 KILL = {"places": "servers", "chaos": [{"at": "$start", "for": "$length", "kill": {"nodes": "$place"}}]}
 LENGTHS = st.fixed_dictionaries({"x": st.integers(1, 2)}, optional=dict.fromkeys("yz", st.integers(1, 2)))
 
@@ -70,6 +72,7 @@ def test_one_longest_wait_makes_the_faults_equal(table):
     assert not compare_sides([table(timeout=timeout, longest_wait="1s") for timeout in ("1s", "3s")]).gaps
 
 
+@pytest.mark.slow
 def test_a_slower_failover_fails_within_the_shorter_fault(table):
     comparison = compare_sides([table(nodes=3), table(nodes=3, election="3s..4s")])
     assert comparison.gaps

@@ -86,7 +86,7 @@ def test_a_value_without_a_unit_is_stated_as_a_change() -> None:
     assert "it changes elections from 40 to 1" in result(comparison)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [3, 5])
 def test_equal_systems_pass_at_the_stated_rate(seeds: int) -> None:
     """One variant's median has two modes far apart, and the other loses writes in some seeds."""

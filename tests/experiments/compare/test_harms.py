@@ -19,6 +19,8 @@ from splitbrain.experiments.pipeline.comparisons import markdown, print_comparis
 from splitbrain.experiments.results.store.users import load_table
 from splitbrain.experiments.views.terminal.comparison_junit import junit
 
+pytestmark = pytest.mark.costly
+
 RAFT = {"cluster": {"nodes": 3}, "system": "raft", "workload": {"register": {"rate": "20/s"}}, "duration": "9s"}
 CRASH = [{"at": "4s", "for": "4s", "crash": {"nodes": "leader"}}]
 ELECTIONS = {"eager": {}, "patient": {"system.raft.election_timeout": "1200ms..1600ms"}}

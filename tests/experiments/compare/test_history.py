@@ -11,6 +11,8 @@ from splitbrain.experiments.compare.sides.named import sides_named
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoreError
 
+pytestmark = pytest.mark.costly
+
 DISK = {"name": "disk", "system": "raft", "workload": {"register": {"rate": "30/s"}}, "duration": "500ms"}
 CHOICES = {"nodes": (1, 2), "fsync": ("1ms", "7ms")}
 OWN = """
@@ -66,6 +68,7 @@ def test_an_edit_of_the_users_code_is_a_change(tmp_path):
 TABLE = {"variants": {"x": {}, "y": {}}, "scenarios": {"calm": [], "idle": []}, "duration": "50ms"}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("part", [{"variants": {"x": {}}}, {"scenarios": {"calm": []}}])
 def test_a_rerun_of_some_cells_does_not_precede_a_whole_table(part, tmp_path):
     smaller, table, rerun = (run(tmp_path, **TABLE | keys) for keys in (part, {}, part))

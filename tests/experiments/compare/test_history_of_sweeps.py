@@ -44,6 +44,8 @@ def last_line(store):
     return " ".join(command("list", "groups", "--limit", "1", store=store).out.split())
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_the_changes_are_the_differences_of_the_plans(seed, tmp_path):
     draw, values = random.Random(seed), []

@@ -16,6 +16,7 @@ P50 = "latency_p50_ms"
 VALUES = st.sampled_from([0.5, 1, 33, 69, 70, 200])
 
 
+@pytest.mark.costly
 @given(st.lists(st.tuples(VALUES, VALUES), min_size=1, max_size=8))
 def test_values_are_medians_and_no_change_contradicts_them(pairs):
     a, b = map(list, zip(*pairs, strict=True))

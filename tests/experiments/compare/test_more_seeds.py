@@ -124,6 +124,7 @@ def test_a_group_runs_beside_a_folder_of_its_name(tmp_path, monkeypatch):
     assert again.code == 0
 
 
+@pytest.mark.slow
 def test_the_command_runs_each_side_with_its_own_code_and_leaves_the_earlier_runs(tmp_path):
     store, file = tmp_path / "runs", tmp_path / "store.yaml"
     file.write_text(FILE)

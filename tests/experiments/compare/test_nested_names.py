@@ -34,6 +34,7 @@ def mixture(time):
     return {"mixture": [{"share": "99%", "mean": "1ms"}, {"share": "1%", "p50": time, "p99": "1s"}]}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("path", "values", "names"),
     [
@@ -59,6 +60,7 @@ def test_a_side_that_differs_only_in_a_nested_setting_is_named_by_it(path, value
     assert list(splitbrain.load_runs(store=tmp_path).to_frame()["design"]) == names
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("is_sweep", [False, True])
 def test_a_frame_converts_only_what_the_plan_holds_as_a_number(is_sweep, tmp_path):
     (tmp_path / "versioned.py").write_text(VERSIONED)

@@ -276,15 +276,18 @@ class TestCommand:
         assert (points[500]["low"], points[500]["high"]) == pytest.approx((median["low"], median["high"]))
         assert "o marks the change" in splitbrain("compare", "@last-group", "--full", store=store).out
 
+    @pytest.mark.costly
     def test_a_split_by_a_setting(self, store: Path) -> None:
         document = splitbrain("compare", "--group-by", "cluster.cpu.message", "--json", store=store).document
         assert [side["name"] for side in document["sides"]] == ["message=100us", "message=400us"]
 
+    @pytest.mark.costly
     def test_the_baseline_comes_first(self, store: Path) -> None:
         document = splitbrain("compare", "@last-group", "--baseline", "after", "--json", store=store).document
         assert [side["name"] for side in document["sides"]] == ["after", "before"]
         assert {row["name"]: row["word"] for row in document["metrics"]}["latency_p50_ms"] == "better"
 
+    @pytest.mark.costly
     def test_a_tag_is_a_baseline_for_runs_of_the_same_experiment(self, store: Path, tmp_path: Path) -> None:
         """The tagged runs of another experiment are no baseline; of this one, the variant with a partner is."""
         copy = tmp_path / "runs"
@@ -315,6 +318,7 @@ class TestCommand:
         assert root.tag == "testsuites"
         assert re.search(r"\d+ more metrics with --all", root.findtext("testsuite/system-out", ""))
 
+    @pytest.mark.costly
     @pytest.mark.parametrize(
         ("args", "says"),
         [

@@ -11,6 +11,8 @@ from splitbrain.experiments.compare.answer.verdict import result
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.pipeline.comparisons import shown_tables
 
+pytestmark = pytest.mark.costly
+
 
 @pytest.fixture
 def compared(tmp_path):

@@ -106,6 +106,7 @@ def rates(shape: Shape, noises: Sequence[str]) -> tuple[float, float]:
     return fmean(row.p is not None and row.p <= ALPHA for row in equal), fmean(not covers(row) for row in changed)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", SHAPES)
 @pytest.mark.sampled(every=8)
 def test_false_alarms_and_intervals_keep_their_rates(name: str) -> None:
@@ -114,7 +115,7 @@ def test_false_alarms_and_intervals_keep_their_rates(name: str) -> None:
     assert alarms + misses > 0, "the intervals are too wide to be of use"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("noise", NOISES)
 @pytest.mark.parametrize("name", SHAPES)
 def test_they_do_so_for_each_kind_of_noise(name: str, noise: str) -> None:
@@ -128,7 +129,8 @@ def reports_a_change(comparison: Comparison) -> bool:
     return comparison.changed or any(assessment(row) in (*CHANGES, SMALL) for row in comparison.metrics)
 
 
-@pytest.mark.parametrize("trials", [100, pytest.param(3000, marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize("trials", [100, pytest.param(3000, marks=pytest.mark.slow)])
 def test_the_rate_holds_for_many_sides_metrics_and_verdicts_together(trials: int) -> None:
     """Of the metrics one varies too little to matter and two are not shown; a fifth of the seeds has a violation."""
     luck, spreads = Random(trials), {"latency_p99_ms": 0.3, "latency_p50_ms": 0.003, "retries": 0.3, "made_up": 0.3}
@@ -145,6 +147,7 @@ def test_the_rate_holds_for_many_sides_metrics_and_verdicts_together(trials: int
     assert found <= most(trials)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", SHAPES)
 def test_a_constant_metric_never_changes(name: str) -> None:
     """Means over places and repetitions have rounding errors, and no noise to hide them in."""

@@ -27,7 +27,7 @@ from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.run.execute import execute
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 
 SEEDS, COMPARISONS, RATIO = 32, 200, 1.25
 MOST = ALPHA + 3 * sqrt(ALPHA * (1 - ALPHA) / COMPARISONS)

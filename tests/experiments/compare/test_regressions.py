@@ -17,6 +17,8 @@ from splitbrain.experiments.compare.users.user_changes import Certainty
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.pipeline.comparisons import shown_tables
 
+pytestmark = pytest.mark.costly
+
 STORES = """\
 from splitbrain.nodes import Refused, Service
 
@@ -91,6 +93,7 @@ def test_the_usual_numbers_name_refusals_and_no_elections_without_leaders(run, t
     }
 
 
+@pytest.mark.slow
 def test_a_loss_that_only_the_servers_prove_is_worse(run):
     def database(confirm):
         services = {
@@ -111,11 +114,12 @@ def test_a_start_that_outlasts_the_warm_up_is_worse(run):
     assert "answered_share" in losses(run(raft(), 6), run(raft("4s..5s")))
 
 
+@pytest.mark.slow
 def test_slow_deliveries_are_worse(run):
     assert losses(run(queue(), 6), run(queue("50ms")))["wait_p50_ms"].users == "deliveries"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_unchanged_queue_under_random_faults_seldom_fails(run):
     kill = {"at": "2s", "for": "500ms..3s", "kill": {"nodes": "consumer"}, "max_affected": "all"}
     pool, luck = run(queue() | {"chaos": [kill]}, 12), Random(0)

@@ -91,6 +91,7 @@ class TestWords:
         assert found.word == "too few runs to say"
         assert "perhaps by less than the threshold of 10%" in found.note
 
+    @pytest.mark.costly
     @given(st.lists(st.floats(0.8, 1.3), min_size=3, max_size=9))
     def test_no_detectable_change_means_that_the_interval_leaves_no_room_for_one_that_matters(
         self, factors: list[float]

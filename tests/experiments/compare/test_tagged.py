@@ -26,6 +26,7 @@ def sides(store, *names, group_by=None, baseline=None):
     return [{run.path for run in runs} for _, runs in sides_named(store, names, group_by=group_by, baseline=baseline)]
 
 
+@pytest.mark.slow
 def test_a_moved_baseline_is_its_newest_group_and_the_screen_says_so(run, tmp_path):
     _, new, candidate = run("8ms", repeat=3), run("1ms", repeat=2), run("2ms", tags=(), repeat=2)
     assert sides(tmp_path, "main", "@last-group") == sides(tmp_path, "@last-group", baseline="main") == [new, candidate]
@@ -48,6 +49,7 @@ def test_a_tag_can_be_split_by_the_setting_that_changed(run, tmp_path):
     assert [run("8ms"), run("1ms")] == sides(tmp_path, "main", group_by="cluster.fsync")
 
 
+@pytest.mark.costly
 def test_changed_code_supersedes_other_seeds_too(run, tmp_path):
     for seed in (1, 2):
         (code := tmp_path / f"own{seed}" / "own.py").parent.mkdir()
@@ -56,6 +58,7 @@ def test_changed_code_supersedes_other_seeds_too(run, tmp_path):
     assert sides(tmp_path, "main") == [new]
 
 
+@pytest.mark.costly
 def test_a_missing_run_is_not_lost_once_its_group_is_superseded(run, tmp_path):
     def lost():
         return lost_among(tmp_path, ["main"], sides_named(tmp_path, ["main"], group_by=None, baseline=None))

@@ -34,6 +34,7 @@ def test_the_json_and_an_export_have_the_name_alone(comparison):
     assert design_columns(design_table(comparison), for_sheet=True)[0].values == NAMES
 
 
+@pytest.mark.costly
 def test_a_data_frame_has_the_name_alone(comparison):
     pytest.importorskip("pandas")
     assert list(design_frame(design_table(comparison))["design"]) == NAMES

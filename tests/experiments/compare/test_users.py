@@ -40,6 +40,7 @@ def fails(comparison):
     return gate_of(comparison, "worse").outcome == "failed"
 
 
+@pytest.mark.costly
 @few
 @given(SIDES, SIDES, SEEDS, st.sampled_from(["sim", "ray"]))
 def test_swapped_sides_give_the_mirrored_verdict(a, b, seeds, fabric):
@@ -64,6 +65,7 @@ def test_a_late_answer_is_better_than_none():
     assert fails(compared(late, failing))
 
 
+@pytest.mark.costly
 @few
 @given(SIDES, SIDES, SEEDS)
 def test_names_and_order_change_nothing(a, b, seeds):
@@ -74,6 +76,7 @@ def test_names_and_order_change_nothing(a, b, seeds):
     assert facts(1) == facts(-1, regions=("z", "a"), step="drain")
 
 
+@pytest.mark.costly
 @few
 @given(HARMS, st.integers(0, 1_000), st.booleans())
 def test_a_large_change_for_any_group_in_any_window_is_in_the_verdict(harm, first, times_vary):
@@ -155,7 +158,7 @@ def test_a_side_without_faults_is_cut_like_one_whose_times_vary():
     assert "during crash" in {row.window for row in changed_cells(comparison)}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 50], ids=["paired", "unpaired"])
 @pytest.mark.parametrize("seeds", [5, 8])
 def test_equal_sides_seldom_differ(seeds, first):
@@ -167,7 +170,7 @@ def test_equal_sides_seldom_differ(seeds, first):
     assert alarms <= 5
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 50], ids=["paired", "unpaired"])
 @pytest.mark.parametrize(("kind", "window"), [("slow", None), ("slow", 31), ("slow", 60), ("down", 31), ("down", 62)])
 def test_eight_seeds_find_one_group_among_nine_regions_and_forty_faults(kind, window, first):

@@ -32,6 +32,7 @@ class TestVerdicts:
         (found,) = compare_sides(sides).judged
         assert (found.word, found.kind) == (word, "check" if kind == "verdicts" else "expect")
 
+    @pytest.mark.costly
     @pytest.mark.parametrize(
         ("violated", "more", "word"),
         [

@@ -6,6 +6,8 @@ from splitbrain.experiments.run.trial import plan_of, try_plan
 from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
 from splitbrain.experiments.tools.search.counterexample.short_story import MOST_ROWS, short_story
 
+pytestmark = pytest.mark.costly
+
 CODE = """
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
@@ -57,6 +59,7 @@ def story(folder, method, body, **more):
     return causal_story(plan, violations)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("method", "body", "values"),
     [
@@ -86,6 +89,7 @@ def test_the_step_that_set_a_compared_attribute_is_marked(tmp_path):
     assert any(row.startswith("  >") and "stage=7 (was 6)" in row for row in rows)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "body",
     [

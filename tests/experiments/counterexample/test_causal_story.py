@@ -174,6 +174,7 @@ def test_an_order_says_which_message_was_late_and_which_never_arrived(story):
     assert "n1 -> n2: Add(amount=5) (late: sent at 100.000 ms, before n1 crashed)" in told
 
 
+@pytest.mark.costly
 def test_a_stale_read_shows_the_lost_replication_of_its_key_only(story):
     told = story(STALE)
     assert len(set(re.findall(r"\bk\d\b", told))) == 1
@@ -181,6 +182,7 @@ def test_a_stale_read_shows_the_lost_replication_of_its_key_only(story):
     assert re.search(r"sends WriteReplica.*lost\)", told)
 
 
+@pytest.mark.costly
 def test_the_steps_are_those_of_the_run_and_follow_their_causes():
     plan = plan_in(SMALL)
     execution, ran = execution_of(plan), run_in_memory(plan, runner.controller_of(plan))
@@ -207,6 +209,7 @@ def test_a_saved_order_has_its_story_and_a_replay_tells_it_again(saved, tmp_path
     assert "\n".join(rows) in replayed.out
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("columns", [50, 60, 80])
 def test_a_replay_breaks_a_step_only_where_the_screen_is_full(saved, tmp_path, monkeypatch, columns):
     monkeypatch.setenv("COLUMNS", str(columns))
@@ -221,6 +224,7 @@ def test_a_replay_breaks_a_step_only_where_the_screen_is_full(saved, tmp_path, m
     assert splitbrain("replay", saved, "--json", store=tmp_path / "runs").document["story"] == kept
 
 
+@pytest.mark.costly
 def test_a_mystery_of_an_order_has_its_story_and_does_not_deny_its_crash(saved, tmp_path):
     sheet = hand_out(read_extended(saved).plain(), tmp_path / "sheet", suspects=3)
     assert sheet.story == list(header_of(saved.read_text()).story)

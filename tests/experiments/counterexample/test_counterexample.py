@@ -39,6 +39,7 @@ def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return path
 
 
+@pytest.mark.costly
 def test_it_is_an_experiment_that_fails_again_by_itself(file):
     assert try_document(yaml.safe_load(file.read_text())).violated == {"raft-safety"}
 
@@ -62,6 +63,7 @@ def test_replay_says_that_it_is_another_run_once_the_file_was_changed(file, tmp_
     assert "was changed since" in said.out
 
 
+@pytest.mark.costly
 def test_replay_says_which_splitbrain_found_it_if_another_did(file, tmp_path):
     other = tmp_path / "other.yaml"
     text = file.read_text().replace("# written by: splitbrain ", "# written by: splitbrain 0.0.")
@@ -69,6 +71,7 @@ def test_replay_says_which_splitbrain_found_it_if_another_did(file, tmp_path):
     assert "it was found by splitbrain 0.0." in splitbrain("replay", str(other)).out
 
 
+@pytest.mark.costly
 def test_once_the_code_is_right_replay_ends_well(file, tmp_path):
     cured = tmp_path / "cured.yaml"
     cured.write_text(file.read_text().replace("mutant: no-log-freshness", "pre_vote: false"))
@@ -98,6 +101,7 @@ def test_its_comments_say_what_went_wrong_who_did_what_and_what_it_takes(file):
     assert all(len(line) <= 118 for line in lines)
 
 
+@pytest.mark.costly
 def test_replay_shows_the_step_in_which_they_part(file):
     (line,) = [line for line in file.read_text().splitlines() if "--around '#" in line]
     number = line.split("'")[1]
@@ -128,6 +132,7 @@ def test_a_step_is_named_so_that_it_can_be_told_from_its_like():
     assert named([steps[0], steps[0]], 1) == "the crash of n3 in the second step"
 
 
+@pytest.mark.costly
 def test_an_interrupt_keeps_what_was_made_smaller_so_far(tmp_path, monkeypatch):
     calls = itertools.count()
 

@@ -3,6 +3,7 @@
 from collections.abc import Collection
 from itertools import combinations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -17,6 +18,7 @@ def fails(groups: Collection[set[int]], items: Collection[int]) -> bool:
     return any(group <= set(items) for group in groups)
 
 
+@pytest.mark.costly
 @given(GROUPS)
 def test_what_is_left_fails_and_none_of_it_can_be_left_out(groups):
     left = fewest(ITEMS, lambda items: fails(groups, items))

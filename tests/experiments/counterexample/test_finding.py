@@ -77,6 +77,8 @@ def replayed_after_a_move(project, monkeypatch):
     return said.document
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("words", "same"),
     [
@@ -93,6 +95,7 @@ def test_a_finding_moves_with_the_users_class_fault_and_check(project, monkeypat
     assert (replayed["fails"], replayed["same"]) == (True, same)
 
 
+@pytest.mark.slow
 @needs_stepper
 def test_a_finding_moves_with_its_program(project, monkeypatch):
     shutil.copytree(RELEASED / "3bfab59/programs/broadcast", project, dirs_exist_ok=True)
@@ -100,6 +103,7 @@ def test_a_finding_moves_with_its_program(project, monkeypatch):
     assert replayed_after_a_move(project, monkeypatch)["fails"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("suffix", [".yaml", ".json"])
 def test_a_play_moves_with_its_project(project, monkeypatch, suffix):
     target = project / "lagging.yaml"

@@ -53,6 +53,7 @@ def lost_update(tmp_path):
     }
 
 
+@pytest.mark.costly
 def test_a_story_shows_both_writes_of_a_lost_update(lost_update):
     plan = plan_of(lost_update)
     story = "\n".join(causal_story(plan, try_plan(plan).violations["g-counter"]))
@@ -62,6 +63,7 @@ def test_a_story_shows_both_writes_of_a_lost_update(lost_update):
     assert "This run has 1 server and 2 clients." in story
 
 
+@pytest.mark.costly
 def test_a_replay_shows_json(lost_update, tmp_path):
     (file := tmp_path / "lost.yaml").write_text(yaml_of(lost_update))
     shown = splitbrain("replay", file, "--node", "n0").out

@@ -18,9 +18,10 @@ def outcome(trial: Trial) -> Any:
     return trial.messages, trial.operations, trial.violated
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("name", HUNTED)
 @pytest.mark.parametrize("seed", range(6))
-@pytest.mark.sampled(every=4)
 def test_the_explicit_document_runs_as_the_drawn_one_does(name: str, seed: int) -> None:
     drawn = draw_document(SWARMS[name], seed)
     explicit = explicit_document(drawn)
@@ -35,6 +36,7 @@ def test_each_step_says_when_whom_and_for_how_long(seed: int) -> None:
         assert not any(word in text for word in DRAWN), text
 
 
+@pytest.mark.costly
 def test_steps_that_wait_or_repeat_become_those_that_were_injected() -> None:
     document: dict[str, Any] = {
         "name": "steps",

@@ -18,6 +18,8 @@ from splitbrain.experiments.run.trial import Trial, plan_of, try_document
 from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
 from splitbrain.experiments.tools.search.counterexample.shrink import shrink
 
+pytestmark = pytest.mark.costly
+
 WORDS = "log matching: operation 1 (read by process 1) of key k9 at index 2, and the leader of term 7; message 3"
 LOST = """
 name: lost

@@ -59,6 +59,7 @@ def judge_of_crashes(wanted: int):
 STEPS = st.lists(st.builds(crash, st.integers(1, 9_000), st.integers(1, 5)), min_size=4, max_size=20)
 
 
+@pytest.mark.costly
 @settings(max_examples=10)
 @given(STEPS, st.integers(1, 2))
 def test_only_the_faults_that_matter_are_left_and_all_else_is_as_plain_as_it_gets(steps, wanted):
@@ -115,6 +116,7 @@ def test_a_document_that_does_not_fail_is_refused():
         shrink(document([crash(1, 2)]), violation="raft-safety", try_document=judge_of_crashes(1))
 
 
+@pytest.mark.costly
 def test_a_failing_run_of_the_simulator_is_shrunk_to_one_that_fails_alike():
     """A node that was cut off comes back with an old log and wins: one fault is enough, and the right code passes."""
     steps = [crash(900 + 60 * number, 1 + number % 3) for number in range(12)]

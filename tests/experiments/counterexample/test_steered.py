@@ -75,6 +75,7 @@ def test_the_order_is_kept_whole_and_the_violation_shown(given, violation):
     assert steering.hosts == 4
 
 
+@pytest.mark.slow
 def test_what_the_order_can_not_be_kept_of_is_said():
     """The right code in the order of the wrong one does something else, and what the script waits for never comes."""
     found = failing(CUT, "raft-safety")

@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from splitbrain.experiments.define.spec.document import parse
 from splitbrain.experiments.run.trial import plan_of, try_document
 from splitbrain.experiments.tools.search.counterexample.causal_story import causal_story
@@ -46,6 +48,7 @@ def story(text: str) -> str:
     return "\n".join(causal_story(plan_of(document), violations))
 
 
+@pytest.mark.slow
 def test_a_lost_message_is_shown_from_its_client_to_the_next_leader():
     shown = story(LOG)
     order = r"c1 -> producer1: send\(.*producer1 -> log1: append\(.*log1 crashes.*-> log[23]: .*role=leader"

@@ -82,6 +82,7 @@ def calm(tmp_path_factory):
     return plan, execute(plan, tmp_path_factory.mktemp("calm"), group="calm", watch=lambda _: None).summary
 
 
+@pytest.mark.costly
 @given(
     causes=st.lists(st.frozensets(st.sampled_from("abcd")), max_size=3), noisy=st.frozensets(st.sampled_from("abcd"))
 )
@@ -109,6 +110,8 @@ def test_any_rule_by_which_steps_fail_a_check_is_reported_truly(calm, causes, no
     assert len(ran) == len(set(ran))
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(4))
 def test_generated_schedules_agree_with_the_runs_of_all_their_subsets(tmp_path, seed):
     faults = [
@@ -128,6 +131,7 @@ def test_generated_schedules_agree_with_the_runs_of_all_their_subsets(tmp_path, 
     assert_agrees(why_of(RAFT, chaos), AVAILABLE, fails)
 
 
+@pytest.mark.costly
 def test_steps_that_each_suffice_are_named_and_none_of_their_group_is_called_harmless(tmp_path):
     chaos = [DELAY, cut("one", "n1"), cut("other", "n1"), {"at": "1s", "kill": "n2"}]
     (file := tmp_path / "file.yaml").write_text(yaml.safe_dump(RAFT | {"chaos": chaos}))
@@ -148,6 +152,7 @@ def test_steps_that_are_harmless_together_too_are_called_so():
     assert found.together == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("block", ["together", "sequence"])
 def test_a_block_is_not_harmless_if_its_members_suffice(block):
     members = [cut(name, "n1") | {"for": "2s"} for name in ("one", "other")]

@@ -51,7 +51,9 @@ def machine(tmp_path):
     written(tmp_path, {"fsync_ns": 10**6, "costs": {"cores": 1, "turn_ns": 10**6, "frame_ns": 10**6}}, "machine.yaml")
 
 
-@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 32), marks=pytest.mark.long)], ids=["few", "many"])
+@pytest.mark.costly
+@pytest.mark.sampled(every=12)
+@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 32), marks=pytest.mark.slow)], ids=["few", "many"])
 @pytest.mark.parametrize("name", CASES)
 def test_random_plays_replay_to_their_digests(name, seeds, tmp_path):
     with session_of(written(tmp_path, SYSTEMS[name])) as session:
@@ -69,6 +71,8 @@ def test_random_plays_replay_to_their_digests(name, seeds, tmp_path):
     )
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["raft", "tcp", "cpu", "machine"])
 def test_a_play_has_the_steps_before_it_and_the_messages_under_way(name, tmp_path):
     with session_of(written(tmp_path, SYSTEMS[name])) as session:
@@ -96,6 +100,7 @@ def test_a_partition_and_a_crash_outlast_the_schedule(raft):
     assert (player.offers["down"], player.offers["cuts"]) == ([1], [[0, 1], [0, 2], [1, 0], [2, 0]])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("moves", "arrivals"),
     [
@@ -114,6 +119,7 @@ def test_moves_decide_how_often_a_message_arrives(raft, moves, arrivals):
     assert len(raft.play(player.played)[1].details(5)["sent"][0]["arrivals"]) == arrivals
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "move",
     [
@@ -162,6 +168,7 @@ def test_a_play_names_the_faults_that_stay_in_force(tmp_path):
     assert [0, 0] not in player.offers["cuts"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "keys", [{"chaos": [], "final": {"wait": "100ms"}}, {"chaos": [{"at": "1ms", "slow_client": {"time": "9ms"}}]}]
 )
@@ -175,6 +182,7 @@ def test_requests_replace_those_of_a_client_that_pauses(keys, tmp_path):
     assert not player.offers["hasEnded"]
 
 
+@pytest.mark.costly
 def test_a_play_of_code_that_is_gone_is_saved_with_copies(tmp_path):
     (tmp_path / "gone.py").write_text((ROOT / "tests/support/paxos.py").read_text())
     splitbrain("run", written(tmp_path, FORGETFUL | {"system": {"use": "gone.py:Paxos"}}), store=tmp_path)
@@ -185,6 +193,7 @@ def test_a_play_of_code_that_is_gone_is_saved_with_copies(tmp_path):
     assert "the same run" in ended(start("replay", saved.path, store=tmp_path)).out
 
 
+@pytest.mark.costly
 def test_tcp_keeps_order_and_loses_nothing_on_a_cut_link(tmp_path):
     with session_of(written(tmp_path, SYSTEMS["tcp"])) as session:
         player = Player(session, 0)
@@ -194,6 +203,7 @@ def test_tcp_keeps_order_and_loses_nothing_on_a_cut_link(tmp_path):
         assert [one["canArrive"] for one in player.offers["messages"] if one["to"] == 1] == [True, False]
 
 
+@pytest.mark.costly
 def test_a_check_fails_at_the_move_that_breaks_it_and_in_the_saved_file(tmp_path):
     with session_of(written(tmp_path, FORGETFUL)) as session:
         violation = session.outline()["step"]
@@ -205,6 +215,7 @@ def test_a_check_fails_at_the_move_that_breaks_it_and_in_the_saved_file(tmp_path
     assert (said.code, said.document["fails"], said.document["same"]) == (1, True, True)
 
 
+@pytest.mark.costly
 def test_a_stored_run_is_saved_with_its_variant_settings_and_files(tmp_path):
     file, options = ROOT / "tests/support/programs/gossip_set.yaml", ("--set", "cluster.nodes=2", "--seed", 5)
     splitbrain("run", file, "--variant", "forgetful", *options, store=tmp_path)

@@ -128,6 +128,7 @@ def test_recording_changes_neither_the_run_nor_the_tracer(tmp_path):
     assert sys.gettrace() is tracer
 
 
+@pytest.mark.slow
 def test_windows_show_what_a_whole_recording_shows(tmp_path, monkeypatch):
     with session_of(written(tmp_path, RAFT)) as session:
         total, whole, triggers = session.run.capture.count, session.view(1, 1), session.outline()["triggers"]
@@ -167,6 +168,7 @@ def test_another_digest_is_reported(tmp_path):
         assert "target.yaml has changed" in session.outline()["notes"][1]
 
 
+@pytest.mark.costly
 def test_a_mystery_does_not_show_its_mutant(tmp_path):
     (tmp_path / "server.py").write_text(obfuscated_mutant("raft", "commit-without-majority"))
     shown = []
@@ -205,6 +207,7 @@ def test_an_experiment_file_that_also_reads_as_a_plan_needs_trust(tmp_path):
     assert needs_trust(path) == ["../other.yaml"]
 
 
+@pytest.mark.costly
 def test_a_report_repeats_only_built_in_code_unless_asked(tmp_path):
     def has_steps(*options):
         assert splitbrain("report", "@last", "-o", tmp_path / "page.html", *options, store=tmp_path).code == 0
@@ -218,6 +221,7 @@ def test_a_report_repeats_only_built_in_code_unless_asked(tmp_path):
     assert "one run" in refused(splitbrain("report", "@last", "@last~1", "--steps", store=tmp_path))
 
 
+@pytest.mark.costly
 def test_an_expected_failure_is_one_result_with_its_anomaly(tmp_path):
     document = {
         "name": "stale",

@@ -5,6 +5,8 @@ import json
 import pytest
 from support.command import splitbrain, write
 
+pytestmark = pytest.mark.costly
+
 FILE = {
     "name": "choice",
     "cluster": {"nodes": 3},

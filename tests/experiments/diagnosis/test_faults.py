@@ -13,6 +13,8 @@ from splitbrain.experiments.tools.debug.diagnosis.evidence import gather
 from splitbrain.experiments.tools.debug.diagnosis.why import explain, why
 from splitbrain.experiments.views.exporters.entries import operations, outline
 
+pytestmark = pytest.mark.costly
+
 RAFT = """
 cluster: {nodes: 3}
 system: raft

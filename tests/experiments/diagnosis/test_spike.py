@@ -22,6 +22,7 @@ def operations(seed, slow_from_ns=END_NS, slow_to_ns=END_NS, times=1):
     ]
 
 
+@pytest.mark.costly
 @given(st.integers(0, 1 << 32))
 def test_a_stretch_of_slow_operations_is_found_where_it_is(seed):
     spike, _ = find(operations(seed, 4 * SECOND, 7 * SECOND, times=10), 0, END_NS)
@@ -54,6 +55,7 @@ def test_one_spike_does_not_hide_another():
     assert calm_ns == MS
 
 
+@pytest.mark.costly
 def test_operations_that_are_slow_by_chance_are_no_spike():
     assert sum(find(operations(seed), 0, END_NS)[0] is not None for seed in range(200)) <= 2
 

@@ -54,6 +54,8 @@ def plan_of(folder, chaos):
     return plan
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize(
     ("chaos", "cause", "service"),
     [
@@ -67,13 +69,12 @@ def plan_of(folder, chaos):
         ("loss: {nodes: stove, share: 20%}", "message-loss", "stove"),
     ],
 )
-@pytest.mark.sampled(every=4)
 def test_a_service_of_ones_own_needs_nothing_for_it(tmp_path, chaos, cause, service):
     found = diagnosed(plan_of(tmp_path, chaos))
     assert (found.cause, found.service) == (cause, service), found
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_it_says_the_same_of_a_run_whose_schedule_is_gone(tmp_path):
     plan = plan_of(tmp_path, "delay: {nodes: stove, time: 30ms}")
     execute(plan, tmp_path / "runs", group="g", watch=lambda _: None)
@@ -84,14 +85,14 @@ def test_it_says_the_same_of_a_run_whose_schedule_is_gone(tmp_path):
     assert why(too_small).cause == "unclear"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_hidden_causes_are_found():
     """The figures of `splitbrain bench why`, with other seeds."""
     wrong = [plan.seed for plan in plans(30_001, spikes=100, calm=10) if diagnosed(plan).cause != hidden_cause(plan)]
     assert len(wrong) <= 5
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_wrong_cause_is_named_for_under_2_of_100_faults_in_ordinary_files():
     scores = scored((*DEVELOPED_ON, *HELD_OUT), range(30_001, 30_316), lambda _: None)
     assert scores["wrong"] < 0.02 * scores.total(), scores

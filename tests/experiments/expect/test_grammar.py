@@ -108,6 +108,7 @@ def test_a_rate_equals_its_number_a_second(rate: int) -> None:
     assert expect.judge(parse(f"throughput_ops_s == {rate}/s"), {"throughput_ops_s": float(rate)}, {})[0] is True
 
 
+@pytest.mark.costly
 @given(st.lists(WORDS, max_size=12).map("".join) | st.text(max_size=40))
 def test_whatever_stands_there_is_read_or_refused_with_a_sentence(text: str) -> None:
     said = "read"

@@ -10,6 +10,8 @@ from support.paxos import ForgetsVote, Paxos
 
 from splitbrain.experiments.cli.tools import explore as command
 
+pytestmark = pytest.mark.costly
+
 SERVICES = f"""\
 name: small
 services:
@@ -140,17 +142,17 @@ def test_any_timer_may_fire_if_the_file_declares_it(explore, failing):
     assert "timers: any that is pending may fire" in explore(explored.Beats, *options, more=declared).out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_paxos_holds_with_three_servers_two_proposers_and_a_restart(explore):
     assert explore(Paxos, "--crashes", 1, "--stalls", 0, "--budget", "30m", servers=3).code == 0
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_paxos_holds_with_two_servers_and_a_stalled_disk(explore):
     assert explore(Paxos, "--crashes", 1, "--budget", "30m").code == 0
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_an_acceptor_that_forgets_its_vote_is_found(explore, failing):
     """Each proposer needs a request, its delivery, and four messages."""
     assert len(failing(ForgetsVote, "--crashes", 1, "--budget", "30m", servers=3)) == 2 * 6 + 2

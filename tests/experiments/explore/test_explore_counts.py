@@ -15,6 +15,8 @@ from splitbrain.experiments.tools.search.explore.target import Bounds, read_targ
 from splitbrain.experiments.tools.search.orders import run as order_run
 from splitbrain.experiments.tools.search.orders.run import OrderRun
 
+pytestmark = pytest.mark.costly
+
 
 class Reached(NamedTuple):
     nodes: tuple
@@ -106,10 +108,11 @@ def finished(tmp_path, kind, servers, bounds, **options):
     return target, search
 
 
-def long(*values):
-    return pytest.param(*values, marks=pytest.mark.long)
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("kind", "servers", "bounds"),
     [
@@ -117,8 +120,8 @@ def long(*values):
         (Paxos, 2, Bounds(requests=1, crashes=1, timers=0)),
         (Counts, 2, Bounds(requests=2, timers=0)),
         (Beats, 2, Bounds(requests=0, timers=3)),
-        long(Paxos, 2, Bounds(requests=2, timers=0)),
-        long(Paxos, 3, Bounds(requests=2, crashes=1, timers=0, depth=6)),
+        slow(Paxos, 2, Bounds(requests=2, timers=0)),
+        slow(Paxos, 3, Bounds(requests=2, crashes=1, timers=0, depth=6)),
     ],
 )
 def test_it_counts_the_same_orders_and_states(tmp_path, monkeypatch, kind, servers, bounds):
@@ -134,7 +137,7 @@ def test_it_counts_the_same_orders_and_states(tmp_path, monkeypatch, kind, serve
     [
         (Paxos, 3, Bounds(requests=1, timers=0, depth=5)),
         (Beats, 2, Bounds(requests=0, crashes=1, timers=2)),
-        long(Beats, 2, Bounds(requests=1, crashes=1, timers=3, depth=6)),
+        slow(Beats, 2, Bounds(requests=1, crashes=1, timers=3, depth=6)),
     ],
 )
 def test_with_exact_time_it_has_every_order_of_the_simulator(tmp_path, kind, servers, bounds):
@@ -148,8 +151,8 @@ def test_with_exact_time_it_has_every_order_of_the_simulator(tmp_path, kind, ser
     ("kind", "servers", "bounds"),
     [
         (Paxos, 2, Bounds(requests=1, duplicates=1, timers=0, depth=6)),
-        long(Paxos, 3, Bounds(requests=1, timers=0)),
-        long(Counts, 2, Bounds(requests=2, duplicates=1, timers=0)),
+        slow(Paxos, 3, Bounds(requests=1, timers=0)),
+        slow(Counts, 2, Bounds(requests=2, duplicates=1, timers=0)),
     ],
 )
 def test_duplicates_and_deliveries_without_effect_lead_nodes_to_no_other_state(

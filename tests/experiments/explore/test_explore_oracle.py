@@ -169,17 +169,21 @@ def verdicts(family, numbers):
     return counts
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", [*KINDS, WithChangingInvariant])
 def test_it_breaks_what_the_simulator_breaks(tmp_path, kind):
     assert verdicts(Family(tmp_path, kind, SHAPES[0]), range(3))["seen", "fails"] == 3
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("rules", RULES)
 def test_it_does_so_under_other_rules(tmp_path, rules):
     assert verdicts(Family(tmp_path, WithClock, SHAPES[3], rules), range(3))["seen", "fails"] == 3
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("rules", RULES)
 def test_it_gives_no_false_proof_under_other_rules(tmp_path, capsys, kind, rules):
@@ -191,7 +195,7 @@ def test_it_gives_no_false_proof_under_other_rules(tmp_path, capsys, kind, rules
     assert counts["seen", "can't tell"] + counts["unseen", "can't tell"] < 0.1 * counts.total()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("batch", range(14))
 def test_it_gives_no_false_proof_and_can_mostly_tell(tmp_path, capsys, kind, batch):
@@ -205,7 +209,7 @@ def test_it_gives_no_false_proof_and_can_mostly_tell(tmp_path, capsys, kind, bat
     assert share < 0.1
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", TIMED_KINDS)
 def test_the_oracle_catches_a_search_in_which_only_timers_move_the_clock(tmp_path, kind):
     family = Family(tmp_path, kind, SHAPES[0])
@@ -213,7 +217,7 @@ def test_the_oracle_catches_a_search_in_which_only_timers_move_the_clock(tmp_pat
     assert any(Search(FixedTimeSpace(target, stalls=False), Limits()).run() == "finished" for target in targets)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_oracle_catches_a_search_in_which_no_disk_stalls(tmp_path):
     family = Family(tmp_path, WithOwnMessages, SHAPES[0])
     targets = (family.target(number, family.seen(number)[0]) for number in range(BATCH))

@@ -14,6 +14,8 @@ from splitbrain.experiments.tools.search.explore.symbolic_time import branches, 
 from splitbrain.experiments.tools.search.explore.target import Bounds, read_target
 from splitbrain.experiments.tools.search.explore.zone import ZERO, Zone
 
+pytestmark = pytest.mark.costly
+
 
 def explored(folder, kind, **bounds):
     target = read_target(file_of(folder, kind, servers=3), Bounds(requests=0, **bounds), sets={})
@@ -25,6 +27,7 @@ def test_time_passes_while_a_message_is_late(tmp_path, kind):
     assert sum("wait" in step for step in explored(tmp_path, kind).found.order) == 1
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "kind", [traps.PostponesLongTimer, traps.Lease, traps.Votes, traps.VotesWhenStored, traps.FillsCaches]
 )
@@ -32,6 +35,7 @@ def test_right_code_gets_a_proof(tmp_path, kind):
     assert explored(tmp_path, kind, crashes=int(kind is not traps.Lease)).holds
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("kind", [traps.FreeUntilStored, traps.TrustsFastDisk, traps.LoadsVote])
 def test_steps_happen_while_a_save_waits_for_the_disk(tmp_path, kind):
     assert {"stall": "n1"} in explored(tmp_path, kind).found.order
@@ -48,6 +52,7 @@ def test_history_variables_outlive_a_crash(tmp_path):
     assert {"crash": "n1"} in explored(tmp_path, traps.VotesAgain, crashes=1).found.order
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "kind",
     [
@@ -65,6 +70,7 @@ def test_states_that_differ_in_one_place_are_not_merged(tmp_path, kind):
     assert explored(tmp_path, kind).found.order[0]["from"] == "n3"
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("kind", "words"),
     [

@@ -25,6 +25,8 @@ def drawn_step(run, rng):
     return rng.choice(steps + [sent.delivery for sent in run.order.sent[-2:]])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(8))
 def test_it_starts_in_the_state_of_the_simulator(tmp_path, seed):
     (tmp_path / "raft.yaml").write_text(RAFT)

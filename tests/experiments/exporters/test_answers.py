@@ -22,6 +22,8 @@ CASES = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("case", CASES)
 def test_counters_agree_with_the_summary(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, case: str) -> None:
     ran = splitbrain("run", write(tmp_path, FILE % CASES[case]), store=tmp_path / "runs")

@@ -152,6 +152,7 @@ def assert_faults_lie_on_their_curves(view, annotations):
         assert any(name in text and -0.1 < times_s[0] - start_s < 2.5 for text, start_s, _ in shown), (times_s, shown)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("store", "is_sent"), [("disks", True), ("old", True), ("old", False)])
 def test_a_group_fills_its_dashboard_however_old_it_is(folder, server, store, is_sent):
     dashboard, annotations = pushed(folder / store, *(["--remote-write", server.url] if is_sent else []))
@@ -162,6 +163,7 @@ def test_a_group_fills_its_dashboard_however_old_it_is(folder, server, store, is
     assert max(map(int, re.findall(r"\[(\d+)s\]", str(dashboard)))) < 100, "no query reads far beyond the runs"
 
 
+@pytest.mark.slow
 def test_operations_that_were_never_sent_count_in_the_graphs_and_in_the_live_estimate(server, tmp_path):
     file = tmp_path / "overload.yaml"
     file.write_text(OVERLOAD)
@@ -180,6 +182,7 @@ def test_operations_that_were_never_sent_count_in_the_graphs_and_in_the_live_est
     assert {panel["options"]["textMode"] for panel in live["panels"]} == {"value_and_name"}
 
 
+@pytest.mark.slow
 def test_curves_and_annotations_follow_the_selection_and_name_it(folder, server):
     dashboard, annotations = pushed(folder / "disks", "--remote-write", server.url)
     view = View(dashboard, server, variant=["slow.disk"], seed=["1", "3"], node=["n2"])
@@ -193,6 +196,7 @@ def test_curves_and_annotations_follow_the_selection_and_name_it(folder, server)
     ]
 
 
+@pytest.mark.slow
 def test_own_metrics_have_panels_and_the_points_of_a_matrix_are_told_apart(folder, server):
     runs = find_runs(folder / "till", "@last-group")
     dashboard, _ = pushed(folder / "till", "--remote-write", server.url)
@@ -204,6 +208,8 @@ def test_own_metrics_have_panels_and_the_points_of_a_matrix_are_told_apart(folde
     assert median(value for _, value in panels["sales per second"][0].points) == pytest.approx(10, rel=0.5)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["$run ${seed} [[node]]", 'a "b" \\d.*', 'run=~"$run" {{x}} é'])
 def test_a_users_text_stays_text(folder, server, name):
     (run,) = find_runs(folder / "till", "@last")
@@ -217,6 +223,7 @@ def test_a_users_text_stays_text(folder, server, name):
     assert (curve.labels["name"], curve.points[0][1]) == (name, 7)
 
 
+@pytest.mark.slow
 def test_a_dashboard_in_a_file_is_filled_and_takes_its_faults_from_the_samples(folder, server, tmp_path):
     options = ("--out", tmp_path, "--remote-write", server.url)
     assert splitbrain("grafana", "push", "@last-group", *options, store=folder / "disks").code == 0
@@ -226,6 +233,7 @@ def test_a_dashboard_in_a_file_is_filled_and_takes_its_faults_from_the_samples(f
     assert_faults_lie_on_their_curves(view, [])
 
 
+@pytest.mark.costly
 def test_a_fault_between_two_samples_is_marked(folder, server, tmp_path):
     file = tmp_path / "brief.yaml"
     file.write_text(FILES["live"].replace("15s", "4s").replace("at: 1s, for: 4s", "at: 2100ms, for: 300ms"))
@@ -240,7 +248,7 @@ def test_a_fault_between_two_samples_is_marked(folder, server, tmp_path):
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("ways", [["scraped"], ["written"], ["scraped", "written"]], ids="-".join)
 def test_a_run_on_ray_fills_a_dashboard_while_it_runs_and_afterwards(folder, server, scraped_port, tmp_path, ways):

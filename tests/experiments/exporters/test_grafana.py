@@ -65,6 +65,7 @@ def titles_over_time(dashboard: dict[str, Any]) -> list[str]:
     return [panel["title"] for panel in dashboard["panels"] if panel["type"] not in ("stat", "text")]
 
 
+@pytest.mark.costly
 def test_a_push_makes_all_that_belongs_together_and_keeps_the_contract(store: Path, group: list[StoredRun]) -> None:
     grafana = FakeGrafana()
     told = push(grafana, store, "--json")
@@ -107,6 +108,7 @@ def test_grafanas_own_types_know_all_that_a_dashboard_says(store: Path) -> None:
     assert gone == {"builtIn", "definition"}, "Grafana's pages have these, though the types do not"
 
 
+@pytest.mark.costly
 def test_every_fault_has_an_annotation_at_its_wall_time(store: Path, group: list[StoredRun]) -> None:
     grafana = FakeGrafana()
     push(grafana, store)
@@ -123,6 +125,7 @@ def test_every_fault_has_an_annotation_at_its_wall_time(store: Path, group: list
     assert shown == expected
 
 
+@pytest.mark.costly
 def test_runs_of_an_experiment_share_a_dashboard_whatever_ran_between_them(tmp_path: Path) -> None:
     for name in "aba":
         (tmp_path / "f.yaml").write_text(
@@ -144,6 +147,7 @@ def test_a_running_run_has_the_panels_whose_data_is_still_to_come(group: list[St
     assert (made["dashboard"]["time"], made["dashboard"]["refresh"]) == ({"from": "now-3m", "to": "now"}, "5s")
 
 
+@pytest.mark.costly
 def test_a_second_push_changes_nothing(store: Path) -> None:
     grafana = FakeGrafana()
     push(grafana, store)
@@ -154,6 +158,7 @@ def test_a_second_push_changes_nothing(store: Path) -> None:
     assert grafana.broken == []
 
 
+@pytest.mark.costly
 def test_a_push_puts_right_what_others_changed(store: Path) -> None:
     grafana = FakeGrafana()
     push(grafana, store)
@@ -166,6 +171,7 @@ def test_a_push_puts_right_what_others_changed(store: Path) -> None:
     assert grafana.state() == state
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("tags", [["run:other", "fault:0"], ["run:{}", "a note"]])
 def test_other_annotations_are_left_alone(store: Path, group: list[StoredRun], tags: list[str]) -> None:
     grafana = FakeGrafana()
@@ -177,6 +183,7 @@ def test_other_annotations_are_left_alone(store: Path, group: list[StoredRun], t
     assert grafana.annotations[9000] == foreign
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("trouble", ["", "unaware"])
 def test_a_server_behind_a_path_is_reached_and_its_dashboards_lie_below_it(store: Path, trouble: str) -> None:
     """It puts the path in front of the url that it answers, if it knows of it."""
@@ -186,6 +193,7 @@ def test_a_server_behind_a_path_is_reached_and_its_dashboards_lie_below_it(store
     assert urlsplit(dashboard["url"]).path == f"/monitoring/d/{uid}/x"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("trouble", "said"),
     [
@@ -333,6 +341,7 @@ def chosen_source(grafana: FakeGrafana) -> str:
     return made["dashboard"]["templating"]["list"][0]["current"].get("value", "")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("sources", "options", "chosen"),
     [
@@ -353,6 +362,7 @@ def test_an_editor_uses_an_existing_data_source(tmp_path: Path, sources: list, o
     assert (said.code, grafana.broken, chosen_source(grafana)) == (0, [], chosen)
 
 
+@pytest.mark.costly
 def test_the_data_source_that_was_named_stays_selected(store: Path) -> None:
     grafana = having({"uid": OURS}, {"uid": "b"})
     push(grafana, store, "--data-source", "B")
@@ -360,11 +370,13 @@ def test_the_data_source_that_was_named_stays_selected(store: Path) -> None:
     assert chosen_source(grafana) == "b"
 
 
+@pytest.mark.costly
 def test_a_token_that_may_not_list_data_sources_leaves_the_choice_to_grafana(store: Path) -> None:
     grafana = having({"uid": "a"}, trouble="unlisted")
     assert (push(grafana, store).code, chosen_source(grafana)) == (0, "")
 
 
+@pytest.mark.costly
 def test_only_the_url_of_a_data_source_changes_and_only_on_request(store: Path) -> None:
     grafana = having({"uid": OURS, "basicAuthUser": "reader", "jsonData": {"httpHeaderName1": "X-Scope-OrgID"}})
     before = grafana.state()[0][OURS]
@@ -388,6 +400,7 @@ def test_a_data_source_that_cant_be_had_is_an_error(store: Path, grafana: FakeGr
     assert (told.code, said in told.err, grafana.dashboards) == (2, True, {}), told.err
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("folder", [{"uid": "theirs", "title": "splitbrain"}, {"uid": "splitbrain", "title": "Chaos"}])
 def test_an_existing_folder_is_used_as_it_is(store: Path, folder: dict[str, str]) -> None:
     grafana = FakeGrafana()
@@ -397,6 +410,7 @@ def test_an_existing_folder_is_used_as_it_is(store: Path, folder: dict[str, str]
     assert (list(grafana.folders.values()), made["meta"]["folderUid"]) == ([folder], folder["uid"])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("folder", ["team", ""])
 def test_a_dashboard_stays_in_the_folder_to_which_it_was_moved(store: Path, folder: str) -> None:
     grafana = FakeGrafana()
@@ -417,6 +431,7 @@ def test_a_certificate_that_is_not_trusted_names_the_remedy(monkeypatch: pytest.
         Grafana("https://127.0.0.1:1", TOKEN).version()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("options", [["--prometheus-url", "http://p:9090"], ["--data-source", "Theirs"]])
 def test_files_need_neither_server_nor_token(store: Path, tmp_path: Path, options: list[str]) -> None:
     said = splitbrain("grafana", "push", "@last-group", "--out", tmp_path, *options, "--json", store=store)
@@ -431,6 +446,7 @@ def test_files_need_neither_server_nor_token(store: Path, tmp_path: Path, option
     assert (selected, provisioned) in ((OURS, [(OURS, options[1])]), (options[1], []))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("edit", "code"), [({}, 0), ({"allowUiUpdates": False}, 2)])
 def test_a_push_replaces_a_provisioned_dashboard_or_says_how(
     store: Path, tmp_path: Path, edit: dict, code: int

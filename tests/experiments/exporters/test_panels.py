@@ -66,6 +66,7 @@ def drawn(backfilled: Backfilled, expression: str, *, interval_s: int) -> list[t
     ]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("panel", OF_RECORDINGS, ids=lambda panel: panel.title)
 def test_each_panel_has_data_for_each_step(backfilled: Backfilled, panel: Panel) -> None:
     for query in panel.queries:
@@ -75,6 +76,7 @@ def test_each_panel_has_data_for_each_step(backfilled: Backfilled, panel: Panel)
         assert {run for run, _, value in points if value > 0} == set(map(str, STEPS_S)) - only_zero
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("interval_s", [1, 10, 30])
 @pytest.mark.parametrize("step_s", STEPS_S)
 def test_throughput_is_that_of_the_history_without_a_gap_up_to_the_last_step(
@@ -130,6 +132,7 @@ def test_a_system_has_panels_of_leaders_and_terms_if_it_emits_roles(services: st
     assert shown & {"Leaders", "Terms", "Leaders by group", "Terms by group"} == titles
 
 
+@pytest.mark.costly
 def test_the_leaders_of_groups_are_the_runs_own_and_totals_cover_the_groups_without_series() -> None:
     run = measured(f"""
         system: {{multi-raft: {{groups: {MAX_GROUPS + 5}}}}}

@@ -100,6 +100,7 @@ def test_the_metrics_of_a_family_stand_together(backfilled: Backfilled) -> None:
     assert backfilled.text.endswith("# EOF\n")
 
 
+@pytest.mark.costly
 def test_a_group_becomes_one_file_in_which_each_run_has_its_label(tmp_path: Path) -> None:
     splitbrain("run", write(tmp_path), "--repeat", 2, store=tmp_path / "runs")
     told = splitbrain("prometheus", "@last-group", "--out", tmp_path / "g.om", "--json", store=tmp_path / "runs")
@@ -109,6 +110,7 @@ def test_a_group_becomes_one_file_in_which_each_run_has_its_label(tmp_path: Path
     backfill(tmp_path / "g.om", tmp_path / "data")
 
 
+@pytest.mark.costly
 def test_the_last_3_hours_are_left_to_a_prometheus_that_scrapes(tmp_path: Path) -> None:
     splitbrain("run", write(tmp_path), store=tmp_path / "runs")
     command = ("prometheus", "@last", "--out", tmp_path / "g.om")
@@ -131,6 +133,7 @@ def test_labels_that_differ_stay_different() -> None:
     assert len({braces((("op", text),)) for text in texts}) == len(texts)
 
 
+@pytest.mark.costly
 def test_what_the_samples_lack_is_counted(tmp_path: Path) -> None:
     file = """{name: lacking, system: {multi-raft: {groups: 103, replicas: 1}}, cluster: {nodes: 1}, duration: 1s,
         workload: {register: {rate: 5/s}}, repeat: 2, chaos: [{at: 400ms, pause: {nodes: n1}, for: 200ms}]}"""

@@ -70,12 +70,14 @@ def hours_long(run: str, hours: float) -> Series:
     return Series(0, tuple(minute * 60 * SECOND for minute in minutes), changes, 60 * SECOND)
 
 
+@pytest.mark.costly
 def test_runs_begin_together_and_end_by_now(server: Prometheus, sent: Sent) -> None:
     elapsed = server.values(f'splitbrain_run_elapsed_seconds{{push="{sent.push}"}}', at_s=sent.start_ns / 1e9 + 3.5)
     assert list(elapsed.values()) == [3, 3]
     assert sent.end_ns < time.time_ns()
 
 
+@pytest.mark.costly
 def test_a_series_ends_with_its_run(server: Prometheus, sent: Sent, runs: list[StoredRun]) -> None:
     ends_s = sorted(last(server, sent, "splitbrain_run_end_timestamp_seconds", run.origin.run)[""] for run in runs)
     assert ends_s[1] == pytest.approx(sent.end_ns / 1e9, abs=1e-4)
@@ -83,6 +85,7 @@ def test_a_series_ends_with_its_run(server: Prometheus, sent: Sent, runs: list[S
     assert [len(server.values(running, at_s=end_s + 0.01)) for end_s in ends_s] == [1, 0]
 
 
+@pytest.mark.costly
 def test_results_are_those_of_the_summary(server: Prometheus, sent: Sent, runs: list[StoredRun]) -> None:
     for run in runs:
         summary, name = run.summary, run.origin.run
@@ -97,6 +100,7 @@ def test_results_are_those_of_the_summary(server: Prometheus, sent: Sent, runs: 
         assert checks == {f"check={check},result=passed": 1 for check in summary.verdicts} != {}
 
 
+@pytest.mark.costly
 def test_runs_can_be_sent_again_at_once(server: Prometheus, sent: Sent, runs: list[StoredRun]) -> None:
     run = runs[0].origin.run
     again = send_runs(Receiver(server.url), [series(runs[0], None)])
@@ -114,6 +118,7 @@ def test_a_run_of_hours_loses_its_start_with_a_warning_and_no_run_its_results(se
         assert last(server, sent, name, "long") == last(server, sent, name, "short") == {"": 1}
 
 
+@pytest.mark.costly
 def test_the_remedy_for_a_run_of_hours_works(tmp_path: Path) -> None:
     config = "storage: {tsdb: {out_of_order_time_window: 1d}}"
     with prometheus(tmp_path / "data", config=config, receives=True) as server:
@@ -160,7 +165,7 @@ def test_a_simulated_run_is_not_sent_while_it_runs(tmp_path: Path, server: Prome
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_a_run_on_ray_is_sent_at_its_true_wall_time(tmp_path: Path, server: Prometheus) -> None:
     file = write(tmp_path, FILE + "warm_up: 0s\n")
@@ -179,7 +184,7 @@ def test_a_run_on_ray_is_sent_at_its_true_wall_time(tmp_path: Path, server: Prom
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_runs_on_ray_overlap_and_each_is_sent_from_start_to_end(tmp_path: Path, server: Prometheus) -> None:
     file = write(tmp_path, FILE + "warm_up: 0s\n")

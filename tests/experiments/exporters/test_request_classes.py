@@ -32,6 +32,8 @@ from splitbrain.experiments.views.exporters.openmetrics import SECOND
 from splitbrain.experiments.views.exporters.receiver import Receiver
 from splitbrain.experiments.views.exporters.remote_write import send_runs
 
+pytestmark = pytest.mark.costly
+
 LOOSE = """
 name: loose
 cluster: {regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}}
@@ -156,7 +158,7 @@ def test_a_run_that_is_sent_live_gets_its_classes_when_it_ends(tmp_path, server)
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(300)
 def test_the_live_dashboard_of_a_run_on_ray_ends_with_its_stale_reads(tmp_path, server):
     file = write(tmp_path, LOOSE)

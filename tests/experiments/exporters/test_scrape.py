@@ -26,6 +26,8 @@ from splitbrain.experiments.results.meters.meters import Metric, PrometheusColle
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.scrape import Endpoint, lines
 
+pytestmark = pytest.mark.costly
+
 ABOUT = {"run": "abc", "experiment": 'quotes " and \\ and\nlines', "fabric": "sim"}
 
 

@@ -32,6 +32,8 @@ from splitbrain.experiments.views.exporters import otlp
 from splitbrain.experiments.views.exporters.paths import Traced
 from splitbrain.experiments.views.exporters.spans import trace_items
 
+pytestmark = pytest.mark.costly
+
 
 @pytest.fixture(scope="module")
 def requests(tmp_path_factory: pytest.TempPathFactory) -> tuple[StoredRun, list[Traced], Path]:

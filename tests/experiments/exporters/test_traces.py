@@ -111,6 +111,7 @@ def test_every_message_that_was_sent_is_handled_or_marked_lost(run: Run) -> None
             assert handled[kind] + lost[kind] >= sent  # more with duplicates
 
 
+@pytest.mark.costly
 def test_chrome_slices_nest_and_flows_have_both_ends(run: Run) -> None:
     stored, found = run
     events = chrome_events(stored, found)
@@ -170,7 +171,7 @@ PROPERTIES = (
 )
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @given(
     seed=st.integers(0, 10_000),
     cpu=st.booleans(),
@@ -183,7 +184,7 @@ def test_all_of_this_holds_whatever_the_seed_and_the_faults(seed: int, cpu: bool
 
 
 @pytest.mark.ray
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.usefixtures("ray_session")
 def test_all_of_this_holds_on_ray_but_for_what_a_killed_host_had_counted(tmp_path: Path) -> None:
     stored = door.run({**RAFT, "chaos": [FAULTS[0], FAULTS[4]]}, fabric="ray", store=tmp_path).runs[0].stored
@@ -200,6 +201,7 @@ def test_a_store_without_a_leader_is_traced_too() -> None:
     assert all(one.whole for one in ok)
 
 
+@pytest.mark.costly
 def test_a_call_that_nobody_answers_is_a_request_and_one_wait(tmp_path: Path) -> None:
     """Though its node sets the timer anew for each other call, and answers others meanwhile."""
     code = """

@@ -163,7 +163,7 @@ def judge_odd(path: Path, seed: int) -> str:
     return str(verdict.valid)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_values_that_no_model_expects_are_judged_or_refused(tmp_path: Path) -> None:
     for seed in range(2_000):
         assert "several lines" not in judge_odd(tmp_path / "history", seed), seed
@@ -179,6 +179,7 @@ def run(folder: Path, seeds: range) -> set[str]:
     return outcomes
 
 
+@pytest.mark.slow
 def test_a_broken_history_is_judged_or_refused(tmp_path: Path) -> None:
     assert {"refused", "not understood", "True", "False", "unknown"} == run(tmp_path, range(2_000))
 
@@ -194,7 +195,7 @@ def test_a_json_key_may_have_escapes(name: str, tmp_path: Path) -> None:
     assert len(read_history(tmp_path / "history.jsonl").history) == 1
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_twenty_thousand_broken_histories_are_judged_or_refused(tmp_path: Path) -> None:
     run(tmp_path, range(20_000))
 

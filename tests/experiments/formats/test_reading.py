@@ -184,6 +184,7 @@ INVOKE = "{:process 1, :type :invoke, :f :read, :value nil, :time 10}\n"
 DONE = "{:process 1, :type :ok, :f :read, :value 1, :time 20}\n"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("text", "line", "words"),
     [
@@ -248,6 +249,7 @@ def test_lenient_reading_skips_and_counts(tmp_path: Path, text: str, skipped: in
     assert (found.skipped_count, len(found.history)) == (skipped, left)
 
 
+@pytest.mark.costly
 def test_a_line_without_end_is_refused_before_it_is_in_memory(tmp_path: Path) -> None:
     path = tmp_path / "history"
     path.write_bytes(
@@ -262,6 +264,7 @@ def test_a_line_without_end_is_refused_before_it_is_in_memory(tmp_path: Path) ->
     assert read_history(path, lenient=True).skipped_count == 1
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "model", ["cas-register", "fifo-queue", "kv", "linearizable-set", "fencing-lock", "multi-register"]
 )

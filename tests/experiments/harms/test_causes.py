@@ -100,6 +100,7 @@ def test_a_first_election_that_a_fault_prevents_is_an_outage_from_the_fault_on(s
     assert (outage.spans_ms[0][0], outage.is_failover) == (1000, False)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "fault",
     [
@@ -132,12 +133,15 @@ def test_a_leader_that_steps_down_with_an_error_was_not_silent(seen):
     assert {cause.kind for own in rows for cause, answered in own if cause and not answered} == {"no_leader"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("settings", "kinds"), [({"like": "cassandra"}, []), ({}, ["too_few_replicas"])])
 def test_a_stall_that_a_buffer_hides_is_no_outage(seen, settings, kinds):
     run = seen(system={"dynamo": settings}, chaos=for_3s(slow_fsync={"nodes": "all", "time": "3s"}))
     assert [outage.kind for outage in run.outages] == kinds
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("nodes", ["n1", ["n1", "n2"], ["n2", "n3"], "all"])
 @pytest.mark.parametrize("election_timeout", ["500ms..600ms", "5s..6s"])
 def test_a_stalled_leader_stays_in_each_outage_that_ends_before_the_next_election(seen, nodes, election_timeout):
@@ -155,6 +159,7 @@ def test_a_disk_that_is_only_slow_is_no_outage(seen):
     assert seen(chaos=for_3s(slow_fsync={"nodes": "all", "time": "80ms"})).outages == ()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "fault", [{"crash": {"nodes": ["n1", "n2"]}}, {"partition": {"isolate": "n1", "direction": "in"}}]
 )
@@ -209,6 +214,7 @@ def test_some_lost_messages_are_no_cut(seen):
     assert run.causes() == {Cause(kind="lost_messages"): 8, None: 2}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("settings", "is_short"),
     [
@@ -224,6 +230,7 @@ def test_some_keys_lack_replicas_if_their_level_needs_them(seen, settings, is_sh
     assert (Cause(kind="too_few_replicas") in run.causes()) == is_short
 
 
+@pytest.mark.costly
 def test_a_local_quorum_in_another_region_is_enough(seen):
     cluster = {"regions": {"us-east-1": 2, "us-east-2": 2}}
     store = {"n": {"us-east-1": 2, "us-east-2": 2}, "r": "local-quorum", "quorum": "strict"}
@@ -232,6 +239,7 @@ def test_a_local_quorum_in_another_region_is_enough(seen):
     assert seen(cluster=cluster, system={"dynamo": store | {"w": "each-quorum"}}, chaos=chaos).outages
 
 
+@pytest.mark.costly
 def test_any_group_of_many_may_lack_a_leader(seen):
     keys = {"cluster": {"nodes": 5}, "system": {"multi-raft": {"split_keys": 10}}, "workload": register(keys=100)}
     assert seen(**keys, duration="3s").outages == ()
@@ -240,12 +248,14 @@ def test_any_group_of_many_may_lack_a_leader(seen):
     assert run.cause() == Cause(kind="no_leader")
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("confirm", "kinds"), [("majority", []), ("all", [("too_few_replicas", "db", False)])])
 def test_a_primary_may_need_its_standbys(seen, confirm, kinds):
     services = {"db": {"nodes": 3, "log-shipping": {"confirm": confirm}}, "monitor": {"monitor": {}}}
     assert seen(services=services, chaos=for_3s(crash={"nodes": "db3"})).kinds == kinds
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("min_in_sync", [2, 3])
 def test_a_partition_of_a_log_needs_a_leader_and_its_replicas_in_sync(seen, min_in_sync):
     log = {"nodes": 3, "broker": {"partitions": 3, "min_in_sync": min_in_sync}}
@@ -267,6 +277,7 @@ def test_a_request_needs_the_services_behind_the_one_that_it_calls(seen):
     assert run.cause() == Cause(kind="no_server", service="app")
 
 
+@pytest.mark.costly
 def test_another_server_of_a_users_class_must_have_answered(seen, tmp_path):
     (tmp_path / "own.py").write_text(OWN_STORE)
     keys = {"system": {"use": f"{tmp_path}/own.py:Echo"}, "chaos": for_3s(crash={"nodes": "n1"})}
@@ -347,6 +358,7 @@ def test_an_empty_recording_has_nothing(seen):
     assert (run.outages, run.causes()) == ((), {})
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("system", "kind"), [(RAFT, "no_leader"), ({"dynamo": {"quorum": "strict"}}, "too_few_replicas")]
 )
@@ -356,6 +368,8 @@ def test_users_who_are_cut_off_lack_what_the_others_have(tmp_path, system, kind)
     assert (cause.kind, cause.is_cut_off) == (kind, True)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "fault",
     [
@@ -391,6 +405,7 @@ def test_a_delay_that_clients_wait_out_cuts_no_link(seen):
     assert set(run.causes()) == {None}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("transport", ["datagram", "tcp"])
 def test_lost_messages_are_a_cause_only_if_nothing_resends_them(seen, transport):
     run = seen(cluster={"nodes": 3, "transport": transport}, chaos=for_3s(loss={"nodes": "clients", "share": "30%"}))
@@ -402,6 +417,7 @@ def test_a_slight_loss_is_not_blamed_for_the_timeouts_of_another_fault(seen):
     assert Cause(kind="lost_messages") not in seen(chaos=chaos, workload=register(timeout="500ms")).causes()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("shadow_round_s", "settle_s"), [(0, 0), (0, 1), (2, 1)])
 def test_a_starting_server_is_not_up_until_it_replies(seen, shadow_round_s, settle_s):
     waits = {"start_delay": "2s", "shadow_round": f"{shadow_round_s}s", "gossip_settle": f"{settle_s}s"}

@@ -2,6 +2,7 @@
 
 from functools import partial
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.growth import grown, lines_run
@@ -16,6 +17,7 @@ few_nodes = st.frozensets(st.integers(0, 7), max_size=2)
 conditions = st.builds(Condition, few_nodes, few_nodes, st.frozensets(st.tuples(nodes, nodes), max_size=4))
 
 
+@pytest.mark.costly
 @given(conditions, few_nodes, nodes)
 def test_reach_agrees_with_a_test_of_each_link(condition, entries, servers):
     reached = list(entries)

@@ -1,5 +1,7 @@
 """The servers that lead any group, as groups elect, split and merge."""
 
+import pytest
+
 import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import RangeChanged
@@ -7,6 +9,7 @@ from splitbrain.experiments.results.harms.causes.conditions import Condition
 from splitbrain.experiments.results.harms.causes.leaders import Leaders, changes_of
 
 
+@pytest.mark.costly
 def test_following_each_change_gives_the_leaders_that_one_look_at_all_groups_gives(tmp_path):
     file = {
         "name": "merging",

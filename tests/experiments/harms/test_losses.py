@@ -107,6 +107,7 @@ def lacks(read, write, writes):
     return shown is None or shown.return_ns < write.invoke_ns
 
 
+@pytest.mark.costly
 @settings(max_examples=3, deadline=None)
 @given(
     workload=st.sampled_from(["register", "set"]),
@@ -138,6 +139,7 @@ def test_the_lost_writes_are_those_that_no_final_read_returns(workload, fault, a
         assert harm.share == pytest.approx(harm.count / len(during))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("final", ["", FINAL])
 def test_a_missing_copy_is_no_loss(tmp_path, final):
     run = stored(tmp_path, AWAY + final)
@@ -146,6 +148,7 @@ def test_a_missing_copy_is_no_loss(tmp_path, final):
     assert run.summary.impact.checks_losses == bool(final)
 
 
+@pytest.mark.costly
 @settings(max_examples=4, deadline=None)
 @given(
     fault=st.sampled_from(["slow_fsync: {nodes: db1, time: 2s}", "partition: {isolate: db1, direction: out}"]),
@@ -179,6 +182,7 @@ def test_a_late_read_at_the_last_leader_proves_the_loss_of_elements(tmp_path):
     assert harm.count == run.summary.metrics["confirmed_lost"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("final", ["", FINAL])
 def test_a_promotion_loses_each_write_once(tmp_path, final):
     run = stored(tmp_path, PROMOTION + final)
@@ -222,6 +226,7 @@ def test_results_of_any_shape_prove_no_loss(queue, model, result):
     assert not [harm for harm in losses(queue, odd) or () if harm.item == "write"]
 
 
+@pytest.mark.costly
 def test_an_unclean_election_loses_records_that_consumers_already_had(tmp_path):
     run = stored(tmp_path, UNCLEAN)
     assert not run.summary.metrics["undelivered_messages"]
@@ -229,6 +234,7 @@ def test_an_unclean_election_loses_records_that_consumers_already_had(tmp_path):
     assert losses(run)[0].count == run.summary.metrics["records_lost"]
 
 
+@pytest.mark.costly
 def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_release_stored(tmp_path, monkeypatch):
     def items_lost(summary):
         return {harm.item for harm in summary.impact.harms if harm.kind == "lost"}
@@ -267,6 +273,7 @@ def test_a_very_long_run_has_the_same_messages_in_steps_of_time(queue, monkeypat
     assert rows.waits_ms.max() == pytest.approx(exact.waits_ms.max(), rel=0.05)
 
 
+@pytest.mark.costly
 def test_messages_that_had_the_time_are_never_delivered_and_the_latest_count_as_neither(tmp_path):
     text = QUEUE.replace("1500ms", "0s") + "chaos: [{at: 2s, for: 3s, kill: {nodes: handler}}]"
     recording = recording_of(stored(tmp_path, text))
@@ -278,6 +285,7 @@ def test_messages_that_had_the_time_are_never_delivered_and_the_latest_count_as_
     assert waiting.due_ns[waiting.served].min() > 3.4e9
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("settle", ["0s", "1500ms"])
 def test_a_calm_run_has_no_harm_of_deliveries(tmp_path, settle):
     run = stored(tmp_path, QUEUE.replace("1500ms", settle))
@@ -286,6 +294,7 @@ def test_a_calm_run_has_no_harm_of_deliveries(tmp_path, settle):
     assert not losses(run)
 
 
+@pytest.mark.costly
 def test_a_backlog_is_late_but_neither_failed_nor_lost(tmp_path):
     run = stored(tmp_path, QUEUE.replace("work: 1ms", "work: 150ms"))
     assert run.summary.metrics["undelivered_messages"]

@@ -17,6 +17,7 @@ EXPERIMENT = {
 }
 
 
+@pytest.mark.costly
 def test_a_failover_elsewhere_does_not_split_the_outage(tmp_path):
     result = splitbrain("run", write(tmp_path, json.dumps(EXPERIMENT)), "--jobs", "1", "--json", store=tmp_path)
     for run, failed in zip(result.document["runs"], (40, 44, 33, 44), strict=True):

@@ -14,6 +14,8 @@ from splitbrain.experiments.results.harms.cells.cause_words import exits_note
 from splitbrain.experiments.results.harms.evidence.replies import nothing_found
 from splitbrain.experiments.results.store.harms import Exit, FirstReply, Reply
 
+pytestmark = pytest.mark.costly
+
 virtual = skip_without("virtual-servers")
 
 BODY = "[/b] <i>no table</i>"
@@ -56,6 +58,7 @@ def screen_and_json(folder, client, workload, *, source=SERVER, restart="100ms",
     return " ".join(screen.split()), record
 
 
+@pytest.mark.slow
 @virtual
 def test_a_status_and_its_body_are_shown_as_text_and_no_log_is_named(tmp_path):
     workload = {"calls": {"rate": "20/s", "mix": {"page": "100%"}}}
@@ -79,6 +82,7 @@ def test_a_wrong_path_is_shown_beside_the_writes_that_seem_lost(tmp_path):
     assert "writes lost; every answered read got HTTP 404" in screen
 
 
+@pytest.mark.slow
 @virtual
 def test_an_exit_stands_in_the_row_of_the_step_before_it(tmp_path):
     chaos = [{"at": "500ms", "name": "poison", "command": {"nodes": "n1", "run": "touch poison"}}]
@@ -89,6 +93,7 @@ def test_an_exit_stands_in_the_row_of_the_step_before_it(tmp_path):
     assert [(one["server"], one["count"], one["fault"]) for one in record["exits"]] == [("n1", 1, "poison")]
 
 
+@pytest.mark.sampled(every=2)
 @virtual
 @pytest.mark.parametrize("restart", [None, "100ms"])
 def test_a_panic_that_a_fault_excuses_is_shown_once_with_its_message(tmp_path, restart):

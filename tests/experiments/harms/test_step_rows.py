@@ -39,6 +39,7 @@ def rows_of(tmp_path):
     return rows
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("chaos", "headings"),
     [
@@ -56,11 +57,13 @@ def test_a_step_that_hits_other_servers_in_each_seed_has_its_written_target(rows
     assert [row.title for row in rows_of([step("kill", "random", 2)], repeat=3)] == ["kill a random server"]
 
 
+@pytest.mark.costly
 def test_a_step_that_hits_other_servers_in_each_design_names_them_all(rows_of):
     schedules = [[step("slow_fsync", {"nodes": node, "time": "1ms"}, 2)] for node in ("n1", "n2")]
     assert [row.title for row in rows_of(*schedules)] == ["slow fsync at n1 or n2"]
 
 
+@pytest.mark.costly
 def test_a_name_does_not_replace_what_a_step_did(rows_of):
     chaos = [step("kill", "random", 2) | {"name": "stop"}, step("pause", "hit by stop", 4)]
     assert [row.title for row in rows_of(chaos, repeat=3)] == [
@@ -74,6 +77,7 @@ def test_a_side_that_lacks_a_step_is_matched_by_the_others(rows_of):
     assert [(row.title, sorted(row.match)) for row in rows] == [("n1 killed", [0]), ("n2 killed", [0, 1])]
 
 
+@pytest.mark.costly
 def test_different_faults_at_one_time_stand_side_by_side(rows_of):
     rows = rows_of([step("kill", "n1", 2)], [step("pause", "n1", 2)])
     assert [row.title for row in rows] == ["n1 killed or n1 paused"]
@@ -106,6 +110,7 @@ def test_repeating_steps_that_sometimes_coincide_have_one_row(rows_of):
     assert [row.title for row in rows_of(chaos)] == ["n1 paused and n2 paused"]
 
 
+@pytest.mark.costly
 def test_the_later_rounds_of_a_restart_loop_stay_in_its_row(rows_of):
     loop = step("restart_loop", {"nodes": "all", "down": "1s", "up": "2s"}, 2, "9s")
     _, later = rows_of([loop, step("clock_jump", {"nodes": "n1", "by": "1us"}, 4)], duration="12s", max_affected="all")
@@ -121,6 +126,7 @@ def test_the_time_without_answers_of_a_run_does_not_depend_on_how_its_steps_are_
     assert lengths_ms[0] == pytest.approx(2_000, rel=0.2)
 
 
+@pytest.mark.costly
 def test_a_time_without_requests_does_not_join_two_outages(rows_of):
     phases = [{"for": "3s", "rate": "40/s"}, {"for": "6s", "rate": "0/s"}, {"for": "3s", "rate": "40/s"}]
     chaos, workload = (
@@ -131,6 +137,7 @@ def test_a_time_without_requests_does_not_join_two_outages(rows_of):
     assert max(harm.length_ms for harm in first.harms if harm.is_total) < 2_000
 
 
+@pytest.mark.costly
 def test_a_harm_that_follows_one_heal_and_ends_with_another_belongs_to_the_fault_in_force(rows_of):
     workload = {"register": {"rate": "60/s", "keys": 200, "timeout": "3s"}}
     keys = {"cluster": {"nodes": 6}, "system": {"dynamo": {"like": "cassandra"}}, "workload": workload}

@@ -9,6 +9,8 @@ from splitbrain.experiments.tools.search.counterexample import file as counterex
 from splitbrain.experiments.tools.search.hunt import findings
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
+pytestmark = pytest.mark.costly
+
 OWN = '''
 from splitbrain.actors.service import Service
 from splitbrain.actors.workload import Call, Workload
@@ -56,7 +58,7 @@ def hunt(folder, *options, text=FILE):
     return splitbrain("hunt", write(folder, text), *options, store=folder / "runs")
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_file_without_chaos_gets_the_standard_mix(tmp_path):
     outcome = hunt(tmp_path, "--until-found", "--shrink", 150).document
     (one,) = outcome["found"]
@@ -64,7 +66,7 @@ def test_a_file_without_chaos_gets_the_standard_mix(tmp_path):
     assert (one["note"], one["faults_after"]) == ("", 1)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_workload_of_a_timed_finding_is_shrunk(tmp_path):
     (one,) = hunt(tmp_path, "--until-found", "--shrink", 150, text=FILE + ONLY_RESTARTS).document["found"]
     assert "key: k7" not in (tmp_path / one["file"]).read_text()
@@ -95,6 +97,7 @@ def test_what_is_not_drawn_is_named(tmp_path):
     assert hunt(tmp_path, "--runs", 1, text=FILE + chaos).document["notes"] == [note]
 
 
+@pytest.mark.slow
 def test_a_failure_behind_a_triggered_step_is_found(tmp_path):
     chaos = "chaos: [{when: node recovers, sequence: [{wait: 10ms}, {restart: {nodes: teller}}]}]"
     (found,) = hunt(tmp_path, "--until-found", "--shrink", 20, text=FILE + chaos).document["found"]
@@ -111,6 +114,7 @@ def test_a_checker_that_judged_no_run_is_named(tmp_path):
     assert "2 had an unknown result; in the first, invariants:" in said.document["why_unjudged"]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("module", "name"),
     [

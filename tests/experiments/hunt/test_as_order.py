@@ -46,6 +46,7 @@ def hunt(folder, document, *options):
     return splitbrain("hunt", folder / "memory.yaml", "--until-found", "--orders=0", "--jobs=1", *options, store=folder)
 
 
+@pytest.mark.slow
 def test_a_lost_write_shrinks_to_one_write_one_restart_and_one_read(tmp_path, document):
     said = hunt(tmp_path, document | {"chaos": [CRASH, LOSS]})
     (path,) = (tmp_path / "found").glob("*.yaml")
@@ -59,6 +60,7 @@ def test_a_lost_write_shrinks_to_one_write_one_restart_and_one_read(tmp_path, do
     assert "crash" in fault
 
 
+@pytest.mark.slow
 def test_a_file_whose_messages_are_never_late_keeps_its_timed_run(tmp_path, document):
     (found,) = hunt(tmp_path, document | {"chaos": [CRASH]}, "--shrink=3", "--json").document["found"]
     assert found["why_timed"] == "the file has no fault that delays or loses messages"

@@ -40,6 +40,7 @@ def swarm_with(chaos):
     return swarm_of_mapping(FILE | {"chaos": chaos})
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("chaos", "faults"), SCHEDULES.values(), ids=SCHEDULES)
 def test_their_faults_are_drawn_in_valid_documents(chaos, faults):
     swarm = swarm_with(chaos)

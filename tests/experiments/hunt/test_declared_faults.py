@@ -13,6 +13,8 @@ from splitbrain.experiments.tools.search.hunt.adversaries.context import Adversa
 from splitbrain.experiments.tools.search.hunt.adversaries.table import ADVERSARIES
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 
+pytestmark = pytest.mark.costly
+
 COPIES = """
 from splitbrain.faults import Fault, Target
 
@@ -83,6 +85,7 @@ def test_the_built_in_faults_that_make_nodes_unavailable():
     }
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("fault", ["power_loss", "kill", "Down"])
 def test_each_kind_of_crash_gets_the_adversaries_and_scenarios_of_crash(step, fault):
     of_crash = adversaries(step, "crash")

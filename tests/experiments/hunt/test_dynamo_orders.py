@@ -40,6 +40,7 @@ def searched(target, effort):
     return progress
 
 
+@pytest.mark.costly
 @pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("settings", "checks"),
@@ -82,6 +83,7 @@ def test_the_clock_stops_before_hints_expire_or_keys_move(settings):
     assert Tolerance(Dynamo, DynamoSettings(**settings)).delay_limit().most_ns == 2 * SECOND
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", ["overlap-without-one", "vector-by-server", "reply-covers-unseen"])
 def test_orders_find_a_mutant(mutant):
     target = target_of({"mutant": mutant, "n": 2}, VISIBLE)  # half of an odd N would round up to a majority

@@ -112,6 +112,7 @@ def test_one_that_has_failed_a_run_gives_way_to_the_others(known):
     assert RARE not in [next_try(known, seed) for seed in range(2, 14)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("nodes", [1, 3])
 def test_steps_end_in_time_and_fail_no_call_unless_the_file_does(nodes):
     steps = aimed_steps(nodes)

@@ -11,6 +11,8 @@ from support.command import splitbrain
 
 from splitbrain.experiments.tools.search.counterexample.finding_paths import own_path
 
+pytestmark = pytest.mark.costly
+
 CODE = """
 from splitbrain.nodes import Service
 
@@ -72,6 +74,7 @@ def save(document, violation="linearizable", store="runs"):
     return path.name
 
 
+@pytest.mark.slow
 def test_hunts_with_other_settings_keep_their_own_files_and_timed_runs():
     assert hunt(shrink=5) == "memory-0.yaml"
     first = stored()

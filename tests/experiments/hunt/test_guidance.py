@@ -25,6 +25,8 @@ from splitbrain.experiments.tools.search.hunt.server_faults import FaultDraws, l
 from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
 from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
+pytestmark = pytest.mark.costly
+
 FILE = {
     "name": "staged",
     "workload": "register",
@@ -108,6 +110,7 @@ def state_of(progress):
     return progress.done, msgspec.json.encode([progress.corpus, progress.planned, progress.reached])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("share", "count"), [(guidance.CONTINUED, 1), (0, 0)])
 def test_only_continued_runs_get_through_three_stages(servers, monkeypatch, share, count):
     servers(staged)
@@ -115,6 +118,7 @@ def test_only_continued_runs_get_through_three_stages(servers, monkeypatch, shar
     assert len(hunted(target_of(), 100, until_found=True).found) == count
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "options", [{"outcomes": workers(3)}, {"outcomes": workers(100)}, {"jobs": 2}], ids=["3", "100", "pool"]
 )
@@ -123,12 +127,14 @@ def test_the_number_of_workers_changes_no_run(servers, options):
     assert state_of(hunted(target_of(), 30, **options)) == state_of(hunted(target_of(), 30))
 
 
+@pytest.mark.slow
 def test_a_resumed_hunt_makes_the_runs_of_an_undisturbed_one(servers, tmp_path):
     servers(endless)
     resumed = hunted(target_of(), 30, reloaded(hunted(target_of(), 13, outcomes=workers(5)), tmp_path))
     assert state_of(resumed) == state_of(hunted(target_of(), 30))
 
 
+@pytest.mark.slow
 def test_a_lost_seed_keeps_its_schedule_and_its_second_try_changes_no_other(servers, tmp_path):
     schedules = servers(endless)
     lost = hunted(target_of(), 30, outcomes=workers(2, lost={3, 12}))
@@ -145,6 +151,7 @@ def test_progress_without_a_corpus_is_continued(servers, tmp_path):
     assert (list(schedules), progress.lost) == ([2, 5, 6, 7], [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "keys",
     [
@@ -176,6 +183,7 @@ def test_the_corpus_is_bounded(servers, monkeypatch):
     assert len(hunted(target_of(), 20).corpus.entries) == 3
 
 
+@pytest.mark.slow
 def test_a_fault_that_leads_to_findings_becomes_rare_and_others_do_not(servers):
     def share_with(fault):
         return sum(any(fault in step for step in schedules[seed].steps) for seed in range(40, 100)) / 60
@@ -210,6 +218,7 @@ def hunt(tmp_path, monkeypatch, written):
     return lambda *options: splitbrain("hunt", file, "--jobs", 1, *options, store=tmp_path / "runs")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("options", "runs"), [((), 9), (("--until-found",), 2), (("--runs", 11), 11)])
 def test_a_hunt_goes_on_while_it_finds_new_kinds(servers, hunt, monkeypatch, options, runs):
     def crashes(seed, steps):
@@ -222,6 +231,7 @@ def test_a_hunt_goes_on_while_it_finds_new_kinds(servers, hunt, monkeypatch, opt
     assert hunt("--json", *options).document["runs"] == runs
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("last_new", "growth"), [(2, "coverage has almost stopped growing"), (3, "still growing")])
 def test_the_summary_says_what_was_reached(servers, hunt, last_new, growth):
     servers(lambda seed, steps: msgspec.structs.replace(endless(min(seed, last_new - 1), steps), seed=seed))

@@ -90,6 +90,7 @@ def test_which_servers_restart(tmp_path, steps, restarting, keeping_writes):
     assert (set(model.crashing), model.keeping_writes) == (restarting, keeping_writes)
 
 
+@pytest.mark.costly
 def test_a_hunt_finds_what_a_killed_server_forgets(tmp_path):
     system = {"use": f"{write(tmp_path, CODE, 'vote.py')}:Forgets"}
     file = write(tmp_path, json.dumps(FILE | {"system": system, "chaos": [CUT, LASTS | {"kill": "n3"}]}))

@@ -41,6 +41,7 @@ def test_a_cause_has_nothing_that_differs_between_runs(log, status, cause):
     assert crash_cause(log, status) == cause
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("causes", "shrunk", "shown", "count"),
     [
@@ -71,7 +72,7 @@ def test_the_first_finding_of_each_kind_is_shrunk_and_shown(tmp_path, monkeypatc
 
 
 @skip_without("virtual-servers")
-@pytest.mark.long
+@pytest.mark.slow
 def test_shrinking_keeps_the_cause_of_a_crash(tmp_path):
     write_experiment(tmp_path)
     run = "[ ! -e up ] || { echo panic: stale lock; exit 2; }; touch up; sleep 0.8; echo panic: too old; exit 2"
@@ -81,6 +82,7 @@ def test_shrinking_keeps_the_cause_of_a_crash(tmp_path):
     assert "stale lock" in shrunk.reason
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("options", "is_noted"), [((), True), (("--runs", 2), False)])
 def test_a_hunt_says_that_the_default_of_runs_came_before_its_budget(tmp_path, monkeypatch, options, is_noted):
     monkeypatch.setattr(command, "RUNS", 2)

@@ -9,6 +9,8 @@ from support.command import splitbrain
 import splitbrain as library
 from splitbrain.experiments.tools.search.hunt.order_tally import OrderTally, SeedOrders
 
+pytestmark = pytest.mark.costly
+
 PROTOCOL = """\
 from dataclasses import dataclass
 from functools import wraps

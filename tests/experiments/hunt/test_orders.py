@@ -22,6 +22,8 @@ from splitbrain.experiments.tools.search.hunt.swarm import swarm_of_mapping
 from splitbrain.experiments.tools.search.hunt.target import HuntTarget
 from splitbrain.experiments.tools.search.orders.walk import Walk
 
+pytestmark = pytest.mark.costly
+
 RIGHT = experiment("Numbers", DUPLICATE, CRASH)
 FEW = Effort(runs=11, orders=2, jobs=1)
 
@@ -47,6 +49,7 @@ def saved(store):
     return progress
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("name", "faults", "needs"),
     [
@@ -70,6 +73,7 @@ def test_a_bug_is_found_as_a_file_from_which_no_step_can_go(name, faults, needs,
     assert not try_document(document | {"system": RIGHT["system"]}).violated
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "document",
     [
@@ -89,7 +93,7 @@ def test_code_that_is_right_for_the_faults_of_its_file_is_not_accused(document):
     assert (progress.found, progress.orders.orders, progress.orders.unconfirmed) == ([], 12, 0)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["TimerLease", "ClockLease", "LeaseFromArrival"])
 def test_only_a_lease_that_ignores_delays_is_accused(name):
     progress = searched(target_of(experiment(name)), Effort(runs=25, until_found=True, orders=30, jobs=1))
@@ -100,7 +104,7 @@ RIGHT_FILES = [*sorted(CATALOG.glob("hunt-*.yaml")), *sorted((ROOT / "benchmarks
 RIGHT_FILES += sorted((ROOT / "tests" / "blind").glob("*/*.yaml"))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("sets", [{}, {"final": "{wait: 5s}"}], ids=["", "final"])
 @pytest.mark.parametrize("path", RIGHT_FILES, ids=lambda path: path.stem)
 def test_no_right_system_is_accused(path, sets):
@@ -142,7 +146,7 @@ def test_workers_change_nothing(whole, jobs):
     assert searched(target_of(RIGHT), FEW._replace(jobs=jobs)) == whole
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.ray
 def test_a_cluster_changes_nothing(whole):
     assert searched(target_of(RIGHT), FEW._replace(address="local")) == whole
@@ -181,7 +185,7 @@ def test_the_budget_ends_the_orders_of_a_seed_and_resuming_repeats_them(whole, t
     assert saved(tmp_path) == whole
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_hashes_change_nothing(tmp_path):
     path = tmp_path / "lease.yaml"
     path.write_text(yaml.safe_dump(experiment("TimerLease", DUPLICATE)))

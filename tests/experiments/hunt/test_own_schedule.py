@@ -50,6 +50,7 @@ def hunted(document, store, runs=1, first=0):
     return hunting.hunt(target, effort, store, first=first, shrink_runs=0, told=lambda _: None)
 
 
+@pytest.mark.costly
 @settings(max_examples=12)
 @given(KEYS, st.integers(0, 99))
 def test_a_file_that_fails_as_written_is_found_by_the_first_run(tmp_path_factory, keys, first):
@@ -79,6 +80,7 @@ def test_a_file_without_a_schedule_has_only_drawn_runs(keys):
     assert not own_runs(**keys)
 
 
+@pytest.mark.costly
 def test_all_findings_are_written_before_one_is_shrunk_and_one_interrupt_ends_that(tmp_path, monkeypatch):
     written = []
 
@@ -104,6 +106,8 @@ def test_a_finding_is_written_when_it_is_found_and_not_again_after_an_interrupt(
     assert (result.interrupted, [finding.runs for finding in result.found]) == (True, [1, 2])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("during", ["told", "told_of_shrinking"])
 def test_an_interrupt_of_a_resumed_hunt_leaves_earlier_findings_shrunk(tmp_path, during):
     def interrupt(_):

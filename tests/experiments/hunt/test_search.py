@@ -22,6 +22,8 @@ from splitbrain.experiments.tools.search.hunt.search import search
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.experiments.tools.search.hunt.target import HuntTarget, drawn_for
 
+pytestmark = pytest.mark.costly
+
 BASE: dict[str, Any] = {
     "name": "small",
     "cluster": {"nodes": 5, "latency": "lan"},
@@ -67,6 +69,7 @@ def test_it_names_what_it_never_saw(tmp_path: Path) -> None:
     assert not outcome.found
 
 
+@pytest.mark.slow
 def test_what_it_finds_fails_again_from_its_file_and_the_right_code_passes_it(tmp_path: Path) -> None:
     import yaml
 
@@ -176,7 +179,7 @@ def test_runs_that_are_cut_off_are_counted_and_nobody_is_accused_of_them(
     assert (outcome.cut_off, outcome.found) == ([5, 6, 7], [])
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["hunt-raft", "hunt-dynamo"])
 def test_hardly_any_run_of_the_right_code_is_cut_off(name: str) -> None:
     """A run that nobody judges finds nothing."""
@@ -184,7 +187,7 @@ def test_hardly_any_run_of_the_right_code_is_cut_off(name: str) -> None:
     assert not searched(target, Effort(runs=12, jobs=1), Progress(first=300)).cut_off
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_path: Path) -> None:
     """The example of docs/reference/searches.md."""
 
@@ -224,6 +227,7 @@ def losing(seeds):
     return outcomes
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("until_found", [False, True])
 @pytest.mark.parametrize("lost", [{0}, {8}, {16, 39}, {0, 24}])
 def test_resuming_after_lost_seeds_gives_the_undisturbed_hunt(tmp_path, monkeypatch, lost, until_found):

@@ -37,6 +37,7 @@ def targets_of(drawn):
     return {value for path, value in leaves(steps_of(drawn)) if "nodes" in path}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "keys",
     [{}, {"cluster": {"nodes": 1}}, {"cluster": {"nodes": 2}}, {"duration": "4s"}, {"chaos": "everything"}],
@@ -52,6 +53,7 @@ def test_faults_are_aimed_at_elections_restarts_syncs_and_all_servers():
     assert values >= {("when", "leader changes"), ("when", "node recovers"), ("during", "sync"), ("nodes", "all")}
 
 
+@pytest.mark.costly
 def test_a_server_may_stop_in_the_first_sync_after_its_restart():
     reactions = [step["sequence"] for step in steps_of(documents(seeds=100)) if step.get("when") == "node recovers"]
     assert {wait["wait"] for wait, stop in reactions if stop.get("during") == "sync"} == {"1ms"}
@@ -83,6 +85,7 @@ def test_the_limit_of_a_step_stays():
     assert {step.get("sequence", [step])[-1]["max_affected"] for step in steps} == {1}
 
 
+@pytest.mark.costly
 def test_targets_stay_within_their_service():
     drawn = documents(SERVICES, chaos=crash_of("leader of db"))
     assert all(plan_of(document).chaos for document in drawn)
@@ -101,6 +104,7 @@ def test_servers_keep_their_home_in_real_time(given, home):
     assert RealSettings(**document["system"]["etcd"]).environment()["HOME"] == home
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("keys", [{}, {"chaos": "everything"}], ids=str)
 def test_the_runs_of_a_stack_are_valid_and_aim_at_roles_only_where_there_are_some(keys):
     services = SERVICES["services"] | {"worker": {"nodes": 2, "server": {"run": "sleep 99"}}}

@@ -77,6 +77,7 @@ def test_a_wrong_variant_takes_the_place_of_its_own_service(file, tmp_path):
         read_target(path, mutant="half-is-majorities")
 
 
+@pytest.mark.slow
 def test_a_wrong_service_is_found_and_made_smaller(file, tmp_path):
     options = ("--runs", 5, "--until-found", "--shrink", 30, "--json")
     said = splitbrain("hunt", file("linearizable"), *options, "--orders", 0, store=tmp_path / "runs")
@@ -97,6 +98,7 @@ def test_a_service_is_made_smaller_without_the_faults_of_missing_servers():
     }
 
 
+@pytest.mark.costly
 def test_a_right_service_is_not_accused(file, tmp_path):
     path = file("linearizable of db, raft-safety")
     said = splitbrain("hunt", path, "--runs", 20, "--orders", 1, "--json", store=tmp_path / "runs")

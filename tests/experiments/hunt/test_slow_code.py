@@ -31,6 +31,7 @@ check: [linearizable]
 """
 
 
+@pytest.mark.costly
 def test_a_hunt_samples_the_innermost_function_that_has_a_name(tmp_path, monkeypatch):
     taken = []
     monkeypatch.setattr(watchdog, "SAMPLE_EVERY_S", 0.005)

@@ -44,8 +44,9 @@ BASE: dict[str, Any] = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=18)
 @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
-@pytest.mark.sampled(every=8)
 def test_any_file_can_be_hunted(path: Path) -> None:
     """Those too whose faults have one time each, or none, and whose expectations speak of variants."""
     swarm = swarm_of(path)
@@ -53,6 +54,7 @@ def test_any_file_can_be_hunted(path: Path) -> None:
         assert plan_of(draw_document(swarm, seed)).seed == seed
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", HUNTED)
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
@@ -69,6 +71,7 @@ def _with_downtime(step: dict[str, Any]) -> dict[str, Any]:
     return step | {"for": step["restart"].get("down", "100ms")} if "restart" in step else step
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", HUNTED)
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
@@ -102,6 +105,7 @@ def test_nothing_but_what_is_outside_the_core_lasts_into_the_calm(name: str, see
     assert len(lasting) <= max(1, emergencies) + min(1, never_ran)
 
 
+@pytest.mark.costly
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
 def test_faults_that_add_up_never_meet_on_a_server(seed: int) -> None:
@@ -128,6 +132,7 @@ def test_without_its_calm_a_document_is_the_same_up_to_there(seed: int) -> None:
     assert {key for key in whole if whole[key] != cut[key]} <= {"chaos", "duration"}
 
 
+@pytest.mark.costly
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
 def test_no_message_is_later_than_the_store_claims_to_survive(seed: int) -> None:
@@ -169,6 +174,7 @@ def test_clients_rush_in_where_answers_are_judged(judges: set[str], least: float
     )
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", HUNTED)
 @settings(deadline=None, max_examples=60)
 @given(seed=SEEDS)
@@ -178,6 +184,7 @@ def test_what_is_drawn_needs_no_checking(name: str, seed: int) -> None:
     assert plan_of_drawn(document) == plan_of(document)
 
 
+@pytest.mark.costly
 def test_what_the_command_line_sets_wins_over_variants_and_draws() -> None:
     swarm = swarm_of(CATALOG / "hunt-bully.yaml", {"cluster.nodes": "6"})
     assert {draw_document(swarm, seed)["cluster"]["nodes"] for seed in range(20)} == {6}
@@ -270,6 +277,7 @@ def _is_out(name: str, steps: list[dict[str, Any]], at_ns: int) -> bool:
     return any("for" not in step or (not _at_ns(step) and duration_ns(step["for"]) > at_ns) for step in crashes)
 
 
+@pytest.mark.slow
 def test_everything_comes_twice_in_some_runs_in_which_a_server_restarts_again_and_again() -> None:
     """Also in the variant that has no other fault of links."""
     swarm = SWARMS["hunt-dynamo"]
@@ -284,12 +292,14 @@ def test_a_file_without_faults_for_a_theme_still_has_its_own() -> None:
     assert all(draw_document(swarm, seed)["chaos"] for seed in range(20))
 
 
+@pytest.mark.slow
 def test_a_hunted_file_stays_a_plain_experiment(tmp_path: Path) -> None:
     """`run` takes it as it takes any other."""
     for name in HUNTED:
         assert SWARMS[name].spaces[0].duration_ns < 10 * SECOND
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("name", "mutant"), [("hunt-raft", "local-read"), ("hunt-dynamo", "hint-counts")])
 @pytest.mark.sampled(every=2)
 def test_a_mutants_documents_are_the_right_ones_but_for_its_name(name: str, mutant: str) -> None:

@@ -27,6 +27,7 @@ def with_outages(steps, *, are_named):
     return Evidence(replace(made([], []).facts, span=span(0, 3 * steps + 3), faults=tuple(faults)), requests)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("are_named", [False, True])
 def test_four_times_the_steps_take_under_eight_times_the_work(are_named, monkeypatch):
     outages_by_length = {}

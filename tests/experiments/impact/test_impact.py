@@ -307,6 +307,7 @@ def odd_runs(draw):
     )
 
 
+@pytest.mark.costly
 @given(odd_runs(), st.none() | odd_runs())
 def test_each_harm_of_an_odd_run_has_a_time_and_a_phrase(run, calm):
     impact = impact_of(run, calm)
@@ -316,6 +317,7 @@ def test_each_harm_of_an_odd_run_has_a_time_and_a_phrase(run, calm):
         assert not {"nan", "inf"} & set(harm_text(harm, USERS).split())
 
 
+@pytest.mark.costly
 @given(odd_runs(), st.none() | odd_runs())
 def test_each_request_of_an_odd_run_is_counted_once_and_as_usual_only_if_it_is(run, calm):
     impact = impact_of(run, calm)

@@ -43,6 +43,8 @@ def failed(run):
     return sum(harm.count for harm in run.summary.impact.harms if harm.kind == "failed")
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(1, 4))
 @pytest.mark.parametrize(
     "stalled",
@@ -79,6 +81,7 @@ def test_a_machine_that_is_always_busy_is_named_without_any_fault(tmp_path):
     )
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(1, 4))
 def test_a_crash_on_a_busy_machine_keeps_its_failures(seed, tmp_path):
     crash = {"at": "3s", "for": "2s", "crash": {"nodes": "n1..n2"}}
@@ -87,6 +90,7 @@ def test_a_crash_on_a_busy_machine_keeps_its_failures(seed, tmp_path):
     assert failed(busy) >= 0.9 * failed(idle) > 100
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("delay", "keys"),
     [
@@ -127,6 +131,8 @@ def test_a_slowdown_that_recurs_without_lag_is_a_harm(tmp_path):
     assert harms(stalled_run(tmp_path, stalls(3_000, 16, count=20, every_ms=22), chaos=[slow_disks])) == {"slow"}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("seed", range(1, 13))
 def test_the_range_of_a_metric_reaches_its_value_on_an_idle_machine(seed, tmp_path):
     draw = random.Random(seed)
@@ -154,6 +160,7 @@ def test_three_stalls_spoil_neither_a_long_outage_nor_a_slow_median(tmp_path):
         assert lag.best(name) == pytest.approx(lag.metrics[name], rel=0.2), name
 
 
+@pytest.mark.costly
 def test_the_lag_of_one_phase_is_not_spread_over_the_others(tmp_path):
     lag = lag_of(stalled_run(tmp_path, BUSY, chaos=[HARMLESS]).summary)
     during, steady = "latency_p50_ms[during=clock_jump]", "latency_p50_ms[phase=steady]"
@@ -161,11 +168,13 @@ def test_the_lag_of_one_phase_is_not_spread_over_the_others(tmp_path):
     assert lag.best(steady) == lag.metrics[steady]
 
 
+@pytest.mark.costly
 def test_lag_excuses_no_stale_read(tmp_path):
     keys = {"system": {"dynamo": {"n": 3, "r": 1, "w": 1}}, "chaos": [{"at": "3s", "partition": {"isolate": "n1"}}]}
     assert "stale" in harms(stalled_run(tmp_path, BUSY, **keys))
 
 
+@pytest.mark.costly
 @given(
     st.lists(st.tuples(st.integers(0, 5), st.integers(1, 9), st.integers(1, 9)), min_size=1, max_size=20),
     st.lists(st.tuples(st.integers(0, 200), st.integers(0, 100)), min_size=1, max_size=10),
@@ -197,6 +206,7 @@ def test_a_long_wait_gets_one_late_wake_up_and_seven_average_ones(parts_ms, wait
     assert lag_ns / 1e6 == pytest.approx(lag_ms)
 
 
+@pytest.mark.costly
 def test_a_busy_machine_hides_no_detour(tmp_path):
     """The hosts are stopped for 12 ms in every 30. Answers take about 60 ms, and three times that under the step."""
     detour = {"name": "detour", "at": "3s", "for": "2s", "delay": {"nodes": "n2..n3", "time": "70ms"}}

@@ -88,6 +88,8 @@ def test_each_such_fault_names_its_call():
     assert set(DISK_CALLS) == set(DISK_CALL_FAULTS) <= set(FAULTS)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("fault", DISK_CALL_FAULTS)
 @pytest.mark.parametrize(("call", "at_ms"), [("append", 500), ("append", 1200), ("append", 1700), ("save", 1200)])
 def test_a_users_class_tests_a_fault_only_by_a_write_meanwhile(tmp_path, fault, call, at_ms):
@@ -96,6 +98,7 @@ def test_a_users_class_tests_a_fault_only_by_a_write_meanwhile(tmp_path, fault, 
     assert step.is_untested == (at_ms != 1200 or (fault, call) == ("disk_full", "save"))
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("fault", ["disk_full", "read_only", "slow_fsync"])
 @pytest.mark.parametrize("system", [{"raft": {}}, {"dynamo": {}}, {"dynamo": {"sync_every": "100ms"}}])
 @pytest.mark.parametrize("mix", [{"read": "50%", "write": "50%"}, {"read": "100%"}])
@@ -120,6 +123,8 @@ def test_a_built_in_system_has_tested_a_fault_exactly_if_its_syncs_change(monkey
     assert step.is_untested == (syncs_ns[0] == syncs_ns[1])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=5)
 @skip_without("virtual-servers")
 @pytest.mark.parametrize("fault", ["disk_full", "failed_fsync", "slow_fsync"])
 @pytest.mark.parametrize("calls", ["grow", "sync"])
@@ -148,6 +153,7 @@ def test_a_full_disk_that_misses_saves_advises_read_only():
     assert step.remedy.startswith("write read_only")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("changes", "is_advised"), [({}, False), ({"disk-stall": [step_of("slow_fsync")]}, True)])
 def test_allow_empty_is_advised_only_for_a_step_that_the_user_wrote(tmp_path, changes, is_advised):
     file = FILE | {"system": own_system(tmp_path, "none", 0), "scenarios": {"extends": "common", **changes}}

@@ -50,6 +50,7 @@ def recording(oks: int = 3) -> Recording:
     )  # fmt: skip
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("check", "expect", "ok"),
     [

@@ -34,6 +34,7 @@ check: [{linearizable: {model: lease}}]
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("sets", "valid", "notes"),
     [((), False, None), (("record=messages",), False, None), (("workload.clients=1",), "unknown", [NOTE])],
@@ -46,6 +47,7 @@ def test_a_lock_that_grants_everything_is_not_valid(tmp_path, sets, valid, notes
         assert (document["verdicts"]["linearizable"]["valid"], document.get("notes")) == (valid, notes)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("workload", "decided"), [({"rate": "5/s"}, ()), ({"rate": "2000/s"}, ("serializable",))])
 def test_isolation_is_judged_only_if_several_clients_called(workload, decided):
     document = {

@@ -79,6 +79,7 @@ def test_what_all_servers_refused_is_not_done_unless_it_is_sent_again(step: str,
     assert commands(recording((5, -1, CommandGiven(0, step, "")), *refused, (7, 0, CommandDone(0)))).valid is valid
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("settings", "valid", "reason"),
     [({}, True, ""), ({"mutant": "waits-for-the-dead"}, False, "not done"), ({"detector": "none"}, True, "refused")],

@@ -16,6 +16,8 @@ from splitbrain.experiments.results.opening import find_run
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.run.trial import judged_lines
 
+pytestmark = pytest.mark.costly
+
 WORKLOADS = [{"name": f"of-{name}", "service": name, "register": {"rate": "50/s", "keys": 2}} for name in "ab"]
 
 
@@ -71,6 +73,7 @@ def pictures_of(store: Path) -> list[Contradiction]:
         return contradictions(source)[0]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("check", ["linearizable", "linearizable of b", "read-your-writes"])
 def test_the_report_draws_the_operations_that_the_verdict_names(check: str, tmp_path: Path) -> None:
     services = two_rafts() | {"b": {"nodes": 3, "dynamo": {"r": 1, "w": 1}}}

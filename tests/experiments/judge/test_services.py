@@ -125,6 +125,7 @@ CALLS = st.lists(
 )
 
 
+@pytest.mark.costly
 @given(CALLS)
 @settings(max_examples=12, deadline=None)
 def test_many_calls_are_counted_from_a_file_as_few_are_in_memory(calls_made):
@@ -200,6 +201,7 @@ def test_a_service_without_others_has_figures_and_is_judged_by_its_own_calls_too
     assert verdicts_of(["linearizable of kv"], run)["linearizable of kv"].valid is True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_two_groups_may_elect_a_leader_in_the_same_term(tmp_path, seed):
     file = {

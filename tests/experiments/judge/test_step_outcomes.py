@@ -77,6 +77,7 @@ def stored(folder, chaos, **changes):
     return run.stored
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("chaos", TESTED.values(), ids=TESTED)
 def test_a_schedule_that_ran_as_written_has_no_untested_step(tmp_path, chaos):
     summary = stored(tmp_path, chaos).summary
@@ -85,6 +86,7 @@ def test_a_schedule_that_ran_as_written_has_no_untested_step(tmp_path, chaos):
     assert summary.ok
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(("chaos", "outcome", "words"), UNTESTED)
 def test_an_untested_step_says_why(tmp_path, chaos, outcome, words):
     summary = stored(tmp_path, chaos).summary
@@ -112,6 +114,7 @@ def test_a_surge_is_tested_on_servers_with_a_capacity(tmp_path):
     assert step.outcome == "injected"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["disk_full", "read_only"])
 @pytest.mark.parametrize("settings", [{}, {"sync_every": "100ms"}])
 def test_a_disk_that_takes_no_writes_either_harms_or_is_untested(tmp_path, fault, settings):
@@ -156,6 +159,7 @@ def test_the_advice_for_a_later_condition_works(tmp_path, advised):
 PAUSES = [{"every": "1500ms", "count": 3, **PAUSE}]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("scenario", [PAUSES, {"chaos": PAUSES, "duration": "4s"}])
 def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario):
     def untested(changes):
@@ -166,6 +170,7 @@ def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario)
     assert untested({step.remedy.split()[-1]: "6s"}) == []
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("has_records", [True, False])
 def test_the_page_does_not_call_a_disk_fault_that_hit_untested(tmp_path, has_records):
     run = stored(tmp_path, [{"at": "1s", "slow_fsync": {"nodes": "all", "time": "50ms"}, "for": "1s"}])

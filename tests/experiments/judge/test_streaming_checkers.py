@@ -24,6 +24,8 @@ def document(mutant: str | None = None) -> dict:
     }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("mutant", [None, "no-log-freshness", "commit-without-majority"])
 @pytest.mark.parametrize("seed", range(4))
 def test_both_say_the_same(tmp_path, mutant, seed):

@@ -12,6 +12,8 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.results.judge.models import models_kept
 from splitbrain.experiments.results.judge.untested import IDLE, add_gaps, clauses_of, gaps_of
 
+pytestmark = pytest.mark.costly
+
 STORE = """
 from splitbrain.nodes import Actor, KeyValue, Reply, Request
 
@@ -47,6 +49,7 @@ def file(tmp_path, monkeypatch):
     return write(tmp_path, FILE)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("sets", "untested"),
     [
@@ -90,6 +93,7 @@ def test_a_compare_must_end_both_ways(file, errors, untested):
     assert list(clauses_of(gaps_of(result.stored.plan, replace(recording, history=history)))) == [CLAUSE, *untested]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "reason"),
     [
@@ -162,6 +166,7 @@ def test_no_level_passes_without_a_transaction_or_with_one_client(tmp_path, sets
     assert set(models_kept([result.verdicts]).values()) == {None}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("variant", "choose", "clauses"),
     [

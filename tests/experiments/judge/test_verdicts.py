@@ -1,5 +1,7 @@
 """Of several workloads each checker judges those whose operations it knows."""
 
+import pytest
+
 from splitbrain.experiments.run.trial import try_document
 
 TWO = {
@@ -12,6 +14,7 @@ TWO = {
 }
 
 
+@pytest.mark.costly
 def test_each_checker_judges_the_transactions_that_it_knows():
     """Snapshots allow write skew, whichever workload shows it."""
     trial = try_document(TWO)

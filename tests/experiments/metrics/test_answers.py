@@ -10,6 +10,8 @@ from splitbrain.experiments.results.store.query import query
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
+pytestmark = pytest.mark.costly
+
 RAFT = {
     "name": "answers",
     "cluster": {"nodes": 3, "inside_region": "40ms"},
@@ -26,6 +28,7 @@ def measured(document):
     return measure(run_in_memory(plan, controller_of(plan)).recording)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "step",
     [
@@ -44,6 +47,7 @@ def test_a_fault_that_lasts_to_the_end_costs_what_it_would_cost_if_it_were_never
     assert healed["availability"] == longer["availability[during=same]"]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("held", [long_history.HELD, 20], ids=["in memory", "written in parts"])
 def test_the_stored_tables_follow_the_same_rule(tmp_path, monkeypatch, held):
     monkeypatch.setattr(tables, "HELD", held)

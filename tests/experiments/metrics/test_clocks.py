@@ -1,5 +1,6 @@
 """Writes that lost to older ones, against the definition: every write and every read of its key."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -34,6 +35,7 @@ def histories(draw):
     ]
 
 
+@pytest.mark.costly
 @given(histories())
 def test_a_write_is_lost_if_a_later_read_shows_one_that_had_ended_before_it(history):
     writes = {one.value: one for one in history if one.function == "write"}

@@ -8,6 +8,7 @@ import splitbrain
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 
+@pytest.mark.slow
 def test_sagas_show_half_transfers_and_take_some_back(tmp_path: Path) -> None:
     accounts = {"accounts": {}}
     document = {
@@ -22,7 +23,7 @@ def test_sagas_show_half_transfers_and_take_some_back(tmp_path: Path) -> None:
     assert "blocked_max_ms" not in run.metrics, "nobody has promised anything"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_each_way_to_tell_of_orders_has_its_own_mistakes(tmp_path: Path) -> None:
     told = ("events_lost", "events_phantom", "events_doubled")
     runs = splitbrain.run(CATALOG / "outbox.yaml", seed=2, store=tmp_path)

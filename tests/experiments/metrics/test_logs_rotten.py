@@ -20,6 +20,7 @@ def counted(tmp_path, system, chaos):
     return summary["metrics"]["logs_rotten"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("second", "count"), [("restart", 1), ("bit_rot", 2)])
 def test_a_restart_before_the_log_is_whole_finds_no_new_damage(tmp_path, second, count):
     chaos = [
@@ -31,6 +32,7 @@ def test_a_restart_before_the_log_is_whole_finds_no_new_damage(tmp_path, second,
     assert counted(tmp_path, {"raft": {}}, chaos) == count
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("cut", [[], [{"at": "1s", "partition": {"isolate": "n1"}, "for": "3s"}]], ids=["whole", "not"])
 def test_rot_in_the_log_of_one_group_is_no_new_damage_in_another(tmp_path, cut):
     rots = [{"at": f"{at}ms", "bit_rot": {"nodes": "n1"}, "for": "100ms"} for at in (1500, 2000, 2500)]

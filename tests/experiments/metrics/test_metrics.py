@@ -47,6 +47,7 @@ def answered(one: Operation) -> bool:
 LABELS = ["", f"[region={NEAR}]", f"[region={FAR}]", "[op=read]", f"[region={FAR},op=write]"]
 
 
+@pytest.mark.costly
 @given(OPERATIONS, UNSENT, st.sampled_from(LABELS))
 def test_counts_throughput_and_availability(history: list[Operation], unsent: list[Unsent], label: str) -> None:
     found = figures(history, abandoned=unsent)
@@ -78,6 +79,7 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
         assert found[f"unsent{label}"] == len(lost)
 
 
+@pytest.mark.costly
 @given(OPERATIONS, st.sampled_from(LABELS))
 def test_latency_counts_from_the_intended_start_of_what_was_answered(history: list[Operation], label: str) -> None:
     found, mine = figures(history), counted(history, label)
@@ -115,6 +117,7 @@ ROLES = st.lists(
 )
 
 
+@pytest.mark.costly
 @given(ROLES)
 @settings(max_examples=60)
 def test_leadership_is_what_a_clock_that_looks_every_half_millisecond_sees(
@@ -217,6 +220,7 @@ def test_a_run_without_operations_has_no_data_where_there_is_none() -> None:
     ] * 4
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("name", METRICS)
 def test_every_metric_says_what_it_is(name: str) -> None:
     row = METRICS[name]
@@ -226,6 +230,7 @@ def test_every_metric_says_what_it_is(name: str) -> None:
     assert name.endswith(units.get(row.unit, ""))
 
 
+@pytest.mark.costly
 @given(OPERATIONS)
 def test_every_metric_of_a_run_has_a_row_and_labels_that_the_row_has(history: list[Operation]) -> None:
     for name in figures(history, faults=[fault(5)]):

@@ -15,6 +15,8 @@ from splitbrain.experiments.measure.recording import Unsent, long_history
 from splitbrain.experiments.measure.recording.collected import OperationCollector
 from splitbrain.experiments.measure.recording.fault_hits import hits
 
+pytestmark = pytest.mark.costly
+
 FAULTS = st.lists(st.integers(0, made.DURATION_MS).map(made.fault), max_size=4)
 
 
@@ -28,9 +30,9 @@ def little_is_held(request):
     patch.undo()
 
 
+@pytest.mark.sampled(every=8)
 @settings(max_examples=6, deadline=None)
 @given(made.OPERATIONS, made.UNSENT, FAULTS)
-@pytest.mark.sampled(every=2)
 def test_a_history_on_disk_has_the_same_metrics(history, unsent, faults):
     whole = made.recording(history, abandoned=unsent, faults=faults)
     with lengthened(whole) as run:
@@ -39,6 +41,7 @@ def test_a_history_on_disk_has_the_same_metrics(history, unsent, faults):
         assert list(hits(run)) == list(hits(whole))
 
 
+@pytest.mark.sampled(every=2)
 def test_a_client_that_has_sent_nothing_has_no_function_on_disk_or_in_memory():
     read = Operation(
         process=1, node=3, workload="register", function="read", key="k1", value=None, intended_ns=20 * MS,

@@ -72,6 +72,7 @@ def missed_ages_ms(read, history):
     return [(read.invoke_ns - write.return_ns) / MS for write in due]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("function", "model"), [("write", "kv"), ("add", "linearizable-set")])
 def test_the_metrics_equal_brute_force_and_are_0_if_the_history_is_linearizable(function, model):
     kinds = set()

@@ -85,6 +85,7 @@ def test_the_longest_outage_is_the_time_in_which_the_users_that_it_hit_got_no_an
         assert of_group == (pytest.approx(for_ms, abs=INTERVAL_MS) if (node, function) in hit else 0)
 
 
+@pytest.mark.costly
 @given(OPERATIONS, UNSENT)
 @example([operation(200, 50, outcome="info"), operation(600, 5)], [])
 @example([operation(WARM_UP_MS + 10, None, outcome="info")], [])
@@ -145,6 +146,7 @@ class InBatches(ServedBatches):
         return {node: InBatches(its, self.cuts_ns) for node, its in self.whole.of_node.items()}
 
 
+@pytest.mark.slow
 @given(OPERATIONS, UNSENT, st.lists(st.integers(0, DURATION_MS).map(fault), max_size=4), st.data())
 def test_no_value_depends_on_where_batches_end(history, unsent, faults, data):
     times_ns = sorted({0, *(one.intended_ns for one in history), *(one.ended_ns or 0 for one in history)})

@@ -50,6 +50,7 @@ def test_one_way_delays_keep_a_long_tail() -> None:
     assert np.quantile(delays, levels) == pytest.approx(1e6 * (1 - levels) ** (-1 / 1.5), rel=0.1)
 
 
+@pytest.mark.costly
 def test_the_prediction_of_a_run_with_exponential_latency_follows_the_formula(tmp_path) -> None:
     """2/3 exp(-(t + 0.5 ms) / 10 ms) averages 40% over the first 10 ms; clients are 0.25 ms from their server."""
     text = """

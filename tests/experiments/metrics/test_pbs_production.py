@@ -55,7 +55,7 @@ def stale_until_ms(variant, r, w):
     return np.take_along_axis(write - read, first, axis=1).min(axis=1) - np.sort(write + ack)[:, w - 1]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("variant", FRESH_AT_ONCE)
 def test_the_distributions_give_the_papers_t_visibility(variant):
     fresh = np.mean(stale_until_ms(variant, 1, 1) <= 0)
@@ -65,6 +65,7 @@ def test_the_distributions_give_the_papers_t_visibility(variant):
     assert ours_ms == pytest.approx([row[variant] for row in T_VISIBILITY_MS.values()], rel=0.2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("variant", FRESH_AT_ONCE)
 def test_the_run_has_the_stale_reads_of_the_papers_model(variant):
     run = InMemoryRun(plans()[variant])

@@ -21,6 +21,8 @@ from splitbrain.experiments.measure.recording.answers import answered_in
 from splitbrain.experiments.results.store import load_recording, tables
 from splitbrain.experiments.results.store.query import query
 
+pytestmark = pytest.mark.slow
+
 END_MS = 12_000
 NO_SHRINKING = (Phase.explicit, Phase.generate)  # it takes minutes, since each attempt runs a query
 RECOVERY = "recovery_max_ms"

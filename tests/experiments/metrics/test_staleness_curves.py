@@ -1,5 +1,7 @@
 """Staleness by age: measured and predicted, a row each, under one head."""
 
+import pytest
+
 import splitbrain
 from splitbrain.experiments.measure.metrics.staleness_curves import HEAD, staleness_curves
 
@@ -18,6 +20,7 @@ def test_runs_without_curves_have_no_rows() -> None:
     assert list(staleness_curves({"one": [{"availability": 1.0}]})) == []
 
 
+@pytest.mark.costly
 def test_the_prediction_is_the_same_whether_the_system_or_the_workload_names_the_levels(tmp_path) -> None:
     def predicted(of_system: dict[str, int], of_workload: dict[str, int]) -> float:
         document = {
@@ -33,6 +36,7 @@ def test_the_prediction_is_the_same_whether_the_system_or_the_workload_names_the
     assert predicted({}, levels) == predicted(levels, {}) > 0
 
 
+@pytest.mark.costly
 def test_workloads_with_different_levels_have_a_measured_curve_and_no_prediction(tmp_path) -> None:
     document = {
         "name": "levels",

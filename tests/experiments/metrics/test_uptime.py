@@ -19,6 +19,7 @@ OUTAGE: dict[str, Any] = {
 }
 
 
+@pytest.mark.costly
 def test_clients_that_wait_tell_the_outage_that_an_open_loop_sees() -> None:
     """A majority is down for 2 s of 5, and who waits learns up to a time-out late that it is back."""
     found = {}

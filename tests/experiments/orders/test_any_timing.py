@@ -110,6 +110,7 @@ def test_it_is_refused_for_a_system_that_depends_on_time(file, reason):
     assert (said.code, KEY in said.err, reason in said.err) == (2, True, True)
 
 
+@pytest.mark.costly
 def test_a_hunt_fires_timers_out_of_turn(tmp_path):
     Path("own.yaml").write_text(json.dumps(file_of("Plain", True) | {"duration": "10ms", "chaos": []}))
     options = "--until-found", "--runs", "5", "--orders", "20", "--jobs", "1"

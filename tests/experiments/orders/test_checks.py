@@ -80,18 +80,19 @@ def test_a_checker_of_the_user_is_treated_by_what_it_declares(monkeypatch):
     assert why_not_in_orders("x") == "it does not declare any_order"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("text", [QUEUE, KAFKA], ids=["queue", "kafka"])
 def test_a_right_system_holds_in_every_order(explore, text):
     assert explore(text, "--requests", 2)["holds"] is True
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_queue_finds_the_element_that_a_crash_loses(explore):
     assert explore(QUEUE, "--crashes", 1)["found"]["violation"] == "queue"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 def test_messages_passes_the_broker_in_all_short_orders(explore):
     """Its consumers compute with times, so the search is no proof."""

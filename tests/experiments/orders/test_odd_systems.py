@@ -59,6 +59,8 @@ def taken(strategy, base, seed):
     return run
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("kind", [SendsToNone, SendsToNegative, SendsPastLast])
 def test_a_message_to_no_node_fails_the_order_and_its_file(strategy, kind, tmp_path):
     base = base_of(kind)
@@ -70,6 +72,7 @@ def test_a_message_to_no_node_fails_the_order_and_its_file(strategy, kind, tmp_p
     assert "RAISES ValueError: Number was sent to" in path.read_text()
 
 
+@pytest.mark.costly
 def test_a_client_may_become_leader(strategy):
     for seed in range(3):
         run = taken(strategy, base_of(ElectsClients), seed)

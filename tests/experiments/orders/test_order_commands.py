@@ -30,6 +30,7 @@ def call(tmp_path):
     return lambda command, *options, target=path: splitbrain(command, target, *options, store=tmp_path / "runs")
 
 
+@pytest.mark.costly
 def test_a_run_repeats_and_names_its_skipped_steps(call):
     assert call("run", "--twice").code == 0
     said = call("run", "--json")

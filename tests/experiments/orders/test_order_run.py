@@ -16,6 +16,8 @@ SYSTEMS = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_file_repeats_the_run_of_its_steps(system, seed):
@@ -27,6 +29,7 @@ def test_a_file_repeats_the_run_of_its_steps(system, seed):
     assert_same_as_file(base, run, run.steps)
 
 
+@pytest.mark.costly
 @needs_stepper
 @pytest.mark.parametrize("final", [{}, {"final": {"wait": "1s"}}])
 def test_a_file_repeats_the_run_of_programs(final, tmp_path):

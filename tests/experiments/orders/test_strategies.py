@@ -31,6 +31,8 @@ from splitbrain.experiments.tools.search.orders.round_style import draw_round_st
 from splitbrain.experiments.tools.search.orders.run import OrderRun, Subject
 from splitbrain.experiments.tools.search.orders.traits import Traits
 
+pytestmark = pytest.mark.costly
+
 WITH_TRAITS = [partial(strategy, traits=Traits()) for strategy in (in_bursts, within_bounds)]
 STRATEGIES = pytest.mark.parametrize("strategy", [as_walk, in_rounds, as_noise, *WITH_TRAITS])
 TUNING = ROOT / "tests" / "blind" / "tuning"
@@ -51,6 +53,7 @@ def taken(strategy, subject, model, seed):
     return run
 
 
+@pytest.mark.sampled(every=2)
 @STRATEGIES
 @pytest.mark.parametrize("any_timer", ["true", "false"])
 def test_a_file_with_the_same_steps_sends_the_same_messages(strategy, any_timer):
@@ -63,6 +66,7 @@ def test_a_file_with_the_same_steps_sends_the_same_messages(strategy, any_timer)
     assert [(sent.message, sent.sent_ns) for sent in order.sent] == [(x.message, x.sent_ns) for x in run.order.sent]
 
 
+@pytest.mark.sampled(every=2)
 @STRATEGIES
 def test_it_keeps_to_the_fault_model(strategy):
     model = FaultModel(crashing=(1, 2), most_crashing=1, longest_ns=10**9)
@@ -98,7 +102,7 @@ def test_a_partition_leaves_a_server_awake_and_cuts_none_from_itself(count, hub)
             assert all(sender != receiver for sender, receiver in partition.cut)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("protocol", "mistake"),
     [("kafka", "GivesUpProposal"), ("ensemble", "RanksByZxid"), ("replica_set", "PositionWithoutTerm")],
@@ -110,7 +114,7 @@ def test_a_hunt_finds_a_mistake_that_needs_several_changes_of_leader(protocol, m
     assert progress.found
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "mistake"), [("atlas", "IgnoresAccepted"), ("fast_paxos", "SingleBallot")])
 def test_a_hunt_finds_a_mistake_in_recovery_without_a_leader(protocol, mistake):
     sets = {"system.use": f"{TUNING / protocol}_mistakes.py:{mistake}", "cluster.nodes": "3"}

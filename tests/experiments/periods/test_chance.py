@@ -22,6 +22,7 @@ def has_lowered_rate(evidence, calm=None):
     return any(harm.throughput_ops_s is not None for harm in impact_of(evidence, calm).harms)
 
 
+@pytest.mark.costly
 def test_the_dips_of_a_steady_closed_loop_are_seldom_a_harm():
     assert sum(has_lowered_rate(closed_loop(seed)) for seed in range(40)) <= 2
 

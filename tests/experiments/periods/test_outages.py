@@ -134,6 +134,7 @@ def failing_at_random(share, seed, *hits):
     return evidence
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("share", [0.1, 0.3, 0.5, 0.7])
 def test_requests_that_fail_at_random_make_an_outage_in_under_a_tenth_of_the_runs(share):
     assert sum(bool(failing_at_random(share, seed).outages()) for seed in range(50)) < 5

@@ -9,6 +9,7 @@ from splitbrain.experiments.results.periods import marks
 SHOP = frozenset(["shop"])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("hit", "text"),
     [

@@ -89,6 +89,7 @@ def test_the_classes_of_an_earlier_release_declare_nothing(own):
     assert msgspec.convert(stored, UserClasses).faults == {}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("caller", "is_excused"), [("Pusher", False), ("Retrier", True)])
 def test_an_unanswered_call_excuses_a_last_read_only_if_its_caller_retries_it(own, caller, is_excused):
     services = {"front": {"use": f"{own}:{caller}"}, "db": {"database": {}}}

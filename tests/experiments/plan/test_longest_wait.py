@@ -30,6 +30,7 @@ class Declaring(Silent):
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("kind", "setting", "wait_s"),
     [

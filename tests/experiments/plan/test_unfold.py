@@ -63,6 +63,7 @@ def test_up_to_16_nodes_have_an_actor_each(tmp_path: Path, nodes: int, density: 
     assert plan.cluster.density == density
 
 
+@pytest.mark.sampled(every=25)
 @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
 def test_a_plan_has_the_same_bytes_wherever_it_has_been(path: Path) -> None:
     """A sweep finds its runs by them, after they have been in other processes and in files."""

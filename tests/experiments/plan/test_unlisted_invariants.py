@@ -58,6 +58,7 @@ def file(tmp_path):
     return make
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("systems", "keys", "checks"),
     [
@@ -77,6 +78,8 @@ def test_only_the_users_invariants_add_a_check(file, systems, keys, checks):
     assert plan.check == checks
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(("systems", "code"), [(["Sound"], 0), (["Broken"], 1), (["Broken", "raft"], 1)])
 @pytest.mark.parametrize("words", ["run", "hunt --runs 1 --shrink 0 --jobs 1 --set chaos=[]", "explore --requests 1"])
 def test_a_false_invariant_fails_each_command(file, tmp_path, words, systems, code):

@@ -105,6 +105,7 @@ EXPERIMENTS = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", EXPERIMENTS)
 def test_a_long_run_is_judged_as_in_memory_from_one_pass_over_its_journal(name, tmp_path: Path, monkeypatch):
     (plan,) = plans_of_mapping({"name": name, "duration": "3s", "chaos": CRASH} | EXPERIMENTS[name], Changes()).plans
@@ -126,6 +127,7 @@ COMMITTING = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("final", [{}, {"final": {}}], ids=["without final", "with final"])
 @pytest.mark.parametrize("name", COMMITTING)
 def test_the_commits_of_a_long_run_take_no_pass_over_its_journal(name, final, tmp_path: Path, monkeypatch):

@@ -61,8 +61,9 @@ def test_links_give_the_sides_and_the_hindered_clients_that_the_description_name
     assert hinders_clients(by_links, TOPOLOGY) == hinders_clients(by_words, TOPOLOGY)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("late", [False, True])
-@pytest.mark.parametrize("fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.long])])
+@pytest.mark.parametrize("fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.slow])])
 def test_a_users_fault_that_blocks_clients_excuses_a_stall(fabric, late, tmp_path):
     (tmp_path / "firewall.py").write_text(FIREWALL)
     file = {

@@ -18,6 +18,8 @@ from splitbrain.experiments.measure.recording import LazyEvents, databases, long
 from splitbrain.experiments.measure.recording.long_history import LongHistory, by_key
 from splitbrain.experiments.results.store import tables
 
+pytestmark = pytest.mark.costly
+
 TOPOLOGY = Topology(("us-east-1",) * 4, 3)
 KINDS = (RoleChanged, Committed, NodeStarted)
 

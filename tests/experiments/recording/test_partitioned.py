@@ -43,6 +43,7 @@ def history_of(*, keys: int, rounds: int) -> list[Operation]:
     return history
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("rounds", [4, 10], ids=["two keys in a batch", "large keys"])
 def test_linearizable_reads_no_more_rows_for_an_operation_when_the_batches_double(monkeypatch, rounds):
     rows_read, rows_of = [], LongHistory._rows

@@ -83,6 +83,7 @@ def unknown(titles):
     return sorted(title for title in set(titles) if not column_titles.find(title))
 
 
+@pytest.mark.costly
 def test_each_title_that_the_code_gives_a_column_is_explained():
     titles = {title for folder in FOLDERS for path in (ROOT / folder).rglob("*.py") for title in titles_in(path)}
     assert {"total outage", "failed deliveries", "records overwritten", "lowest availability", "worst seed"} <= titles

@@ -39,6 +39,7 @@ def test_a_list_has_a_row_for_each_row_of_its_table(what: str) -> None:
     assert [term.name for term in glossary.LISTS[what]()] == list(TABLES[what])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("what", glossary.LISTS)
 def test_each_term_is_one_sentence_in_a_list_and_a_paragraph_that_explains(what: str) -> None:
     for term in glossary.LISTS[what]():
@@ -49,6 +50,7 @@ def test_each_term_is_one_sentence_in_a_list_and_a_paragraph_that_explains(what:
         assert "dict() ->" not in term.paragraph, f"{term.name} is explained by Python's own words"
 
 
+@pytest.mark.costly
 def test_a_name_of_each_list_is_found() -> None:
     names = {what: next(terms()).name for what, terms in glossary.LISTS.items()}
     assert set(names.values()) <= set(glossary.names())
@@ -57,6 +59,7 @@ def test_a_name_of_each_list_is_found() -> None:
     assert glossary.find("no such thing") == []
 
 
+@pytest.mark.costly
 def test_a_word_with_two_meanings_is_known_to_have_them():
     """Words that are no keys are found without reading all that can be one."""
     names = {what: {term.name for term in terms()} for what, terms in glossary.LISTS.items()}
@@ -75,6 +78,7 @@ def test_a_checker_is_explained_by_the_function_that_judges() -> None:
     assert len(set(lines)) == len(lines), "two checkers are explained by one function"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "kind", [*FAULTS.values(), *WORKLOADS.values(), *(kind.settings_type for kind in SYSTEMS.values())]
 )
@@ -113,6 +117,7 @@ def _heads(path: Path) -> Iterator[str]:
             yield from (one.value for one in elements if isinstance(one, ast.Constant) and isinstance(one.value, str))
 
 
+@pytest.mark.slow
 def test_every_column_is_explained() -> None:
     """In the terminal and on pages."""
     known = {*glossary.names(), *column_terms.COLUMNS}
@@ -127,6 +132,7 @@ def test_the_words_of_verdicts_and_comparisons_are_explained() -> None:
     assert [word for word in words if not glossary.find(word)] == []
 
 
+@pytest.mark.costly
 def test_a_word_that_is_like_no_other_is_answered_with_where_to_look() -> None:
     refused = splitbrain("explain", "zzzzzzzz")
     assert refused.code == 2
@@ -146,6 +152,7 @@ def test_every_key_of_the_file_is_explained() -> None:
     } == set()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "name",
     ["quorum", "term", "digest", "avail", "recovery", "unanswered", "settle", "retry", "phases", "variants", "matrix"],
@@ -157,6 +164,7 @@ def test_a_word_is_explained_in_plain_sentences(name: str) -> None:
     assert glossary.find(name)
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("name", "setting"),
     [

@@ -15,6 +15,7 @@ def test_each_meaning_of_each_key_has_its_purpose_place_values_and_default() -> 
             assert f"`{name}" in meaning
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("name", "words"),
     [

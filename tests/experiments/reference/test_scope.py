@@ -23,6 +23,7 @@ def listed(name):
     return {row["name"] for row in splitbrain("list", "metrics", name, "--json").document["metrics"]}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("name", "shown", "hidden"),
     [
@@ -40,6 +41,7 @@ def test_a_file_that_records_no_events_lacks_their_metrics(tmp_path):
     assert "commits" not in listed(write(tmp_path, MINE.replace("check: [raft-safety]", "record: history")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["raft-vs-dynamo", "hinted-handoff", "outbox", "delivery-guarantees", "flash-sale"])
 def test_every_metric_that_a_run_measures_is_listed(name, tmp_path):
     splitbrain("run", name, "--repeat", "1", store=tmp_path)
@@ -49,7 +51,7 @@ def test_every_metric_that_a_run_measures_is_listed(name, tmp_path):
     assert measured & METRICS.keys() <= listed(name)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_every_system_and_experiment_has_metrics_but_not_all():
     for name in (*SYSTEMS, *names_of_experiments()):
         assert {"availability"} <= listed(name) < METRICS.keys(), name
@@ -72,6 +74,7 @@ def test_a_key_is_explained_without_its_meanings_in_other_systems():
     assert "postgres" not in in_raft
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("word", ["elections", "election_timeout", "raft"])
 def test_a_word_that_does_not_apply_is_refused(word):
     assert f"{word} does not apply to dynamo" in refused(splitbrain("explain", word, "--for", "dynamo"))

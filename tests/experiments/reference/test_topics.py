@@ -22,6 +22,7 @@ def test_each_name_has_exactly_one_topic(what):
     assert sorted(name for names in topics_of(what).values() for name in names) == sorted(NAMES[what])
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("what", NAMES)
 def test_all_topics_fit_on_one_screen(what):
     lines = splitbrain("list", what).out.splitlines()
@@ -77,6 +78,7 @@ def test_explain_gives_the_identifier_and_the_title(word, metric):
     assert f'"{title_of(metric)}"' in title
 
 
+@pytest.mark.costly
 def test_explain_prints_shared_settings_once_and_then_the_defaults_that_differ():
     text = " ".join(splitbrain("explain", "raft").out.split())
     assert text.count("promote_lag") == 1

@@ -140,6 +140,7 @@ def test_a_check_of_the_user_keeps_its_words_and_fits_the_screen():
     assert (len(shown) <= 7, max(map(len, shown)) <= 80, "\x1b" in "".join(shown)) == (True, True, False)
 
 
+@pytest.mark.costly
 def test_a_run_shows_the_same_anomaly_from_its_summary_its_record_and_its_evidence(tmp_path):
     splitbrain(
         "run", "raft-vs-dynamo", "--variant", "dynamo", "--set", "chaos=[]", "--set", "duration=6s", store=tmp_path

@@ -96,6 +96,7 @@ def check_charts(folder, column):
         assert all(check_chart(heights(areas[title]), history, [everyone[index] for index in indexes]).values())
 
 
+@pytest.mark.costly
 @settings(max_examples=max(3, settings().max_examples // 10))
 @given(
     system=st.sampled_from(["raft", DYNAMO]),
@@ -120,6 +121,7 @@ def test_refusals_are_drawn(tmp_path):
     assert cell_charts(column)["without a fault"][0]["refused"].mean() == pytest.approx(40, abs=2)
 
 
+@pytest.mark.slow
 def test_a_closed_loop_draws_the_answers_that_it_lacks(tmp_path):
     closed = {"workload": {"register": {"clients": 6, "timeout": "5s"}}, "chaos": [{"at": "4s", "for": "2s", **PAUSE}]}
     (usual,), (paused,) = filter(
@@ -134,6 +136,7 @@ def test_a_closed_loop_draws_the_answers_that_it_lacks(tmp_path):
     assert paused["throughput"].mean() == pytest.approx(100 * (2 * before - after) / (3 * before), abs=2)
 
 
+@pytest.mark.costly
 def test_the_row_of_a_scenario_has_neither_the_harm_nor_the_mark_of_another(tmp_path):
     scenarios = {
         "delay": [{"at": "3s", "for": "1s", "delay": {"nodes": "n1", "time": "1ms"}}],
@@ -147,6 +150,7 @@ def test_the_row_of_a_scenario_has_neither_the_harm_nor_the_mark_of_another(tmp_
     assert BEGIN_MS + marks[:, 0] / 100 * (END_MS - BEGIN_MS) == pytest.approx([3_000, 6_000], abs=10)
 
 
+@pytest.mark.slow
 def test_the_page_of_the_standard_failures_counts_all_runs_and_labels_longer_ones(tmp_path):
     small = {"cluster": {"nodes": 3}, "workload": {"register": {"rate": "10/s"}}, "scenarios": "common"}
     page = page_of(tmp_path, BASE | small)

@@ -16,6 +16,8 @@ from splitbrain.experiments.compare.designs.of_group import designs_of
 from splitbrain.experiments.views.report.first_screen import judged_runs
 from splitbrain.experiments.views.report.tradeoff.measures import trade_off
 
+pytestmark = pytest.mark.costly
+
 THREE = """\
 name: three
 cluster: {regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}}
@@ -91,6 +93,7 @@ def test_a_mark_is_the_median_and_its_bar_the_range(three):
         assert reading.seeds[:3] == (median(shares), min(shares), max(shares))
 
 
+@pytest.mark.slow
 def test_a_mark_is_of_the_worst_scenario_to_which_the_limit_applies(scenarios):
     worst = readings(scenarios.runs, "availability")["all"]
     assert worst.seeds.median == median(values(scenarios.runs, "all", "availability", "cut")) < 0.9
@@ -98,6 +101,7 @@ def test_a_mark_is_of_the_worst_scenario_to_which_the_limit_applies(scenarios):
     assert calm.seeds.median == median(values(scenarios.runs, "all", "availability", "calm")) == 1
 
 
+@pytest.mark.slow
 def test_a_limited_percentile_counts_failed_requests_as_the_limit_does(scenarios):
     assert max(values(scenarios.runs, "all", "latency_p99_ms")) < 400
     assert readings(scenarios.runs, "latency p99")["all"].seeds.median == inf
@@ -116,6 +120,7 @@ def test_a_plot_of_an_unknown_second_metric_warns(three):
         assert "Not drawn" in three.runs.plot("availability", "latency").svg
 
 
+@pytest.mark.slow
 def test_a_rejected_design_is_in_the_table_and_gets_no_banner(browser, three):
     seen = browser.open(three.page)
     assert seen.text("main > header h2") == "1 of 3 designs meets the expectations: quorum."
@@ -127,6 +132,7 @@ def test_a_rejected_design_is_in_the_table_and_gets_no_banner(browser, three):
     assert seen.said == []
 
 
+@pytest.mark.slow
 def test_the_budgets_have_all_designs_and_periods(browser, three):
     seen = browser.open(three.page)
     table = seen.page.locator("#budgets table").first
@@ -138,6 +144,7 @@ def test_the_budgets_have_all_designs_and_periods(browser, three):
         assert float(whole.strip("✕%")) == pytest.approx(100 * (1 - worst) / 0.15, abs=0.5)
 
 
+@pytest.mark.slow
 def test_an_unmet_line_that_compares_designs_stands_beside_the_decision(browser, tmp_path):
     lines = "expect: [quorum.latency_p50_ms < one.latency_p50_ms, availability > 99.9% in 90% of runs, "
     seen = browser.open(reported(tmp_path, THREE.replace("repeat: 3", "").replace("expect: [", lines)).page)
@@ -146,6 +153,7 @@ def test_an_unmet_line_that_compares_designs_stands_beside_the_decision(browser,
     assert unmet in seen.text("#decision")
 
 
+@pytest.mark.slow
 def test_the_menus_choose_the_metrics(browser, three):
     page = browser.open(three.page).page
 
@@ -162,13 +170,15 @@ def test_the_menus_choose_the_metrics(browser, three):
     assert shown() == "latency p50 against availability"
 
 
+@pytest.mark.slow
 def test_without_a_script_the_chart_is_there_and_its_menus_are_not(browser, three):
     page = browser.open(three.page, java_script_enabled=False).page
     assert page.locator(".shown-pair > svg").is_visible()
     assert not page.locator(".tradeoff select").first.is_visible()
 
 
-@pytest.mark.parametrize("designs", ["three", "scenarios", pytest.param("thirty", marks=pytest.mark.long)])
+@pytest.mark.slow
+@pytest.mark.parametrize("designs", ["three", "scenarios", pytest.param("thirty", marks=pytest.mark.slow)])
 def test_the_decision_prints_on_one_sheet(browser, request, designs):
     page = browser.open(request.getfixturevalue(designs).page).page
     assert page.locator(".scroll:has(.decision)").evaluate("frame => frame.scrollWidth <= frame.clientWidth")
@@ -182,7 +192,7 @@ def test_the_decision_prints_on_one_sheet(browser, request, designs):
     assert [sheets("A4"), sheets("Letter")] == [1, 1]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [390, 1280])
 def test_each_of_thirty_designs_has_a_label_that_covers_no_other(browser, thirty, width):
     page = browser.open(thirty.page, width=width).page

@@ -13,6 +13,8 @@ from splitbrain.experiments.tools.ui.app import create_app
 from splitbrain.experiments.tools.ui.guard import Guard
 from splitbrain.experiments.views.report.setting_lines import lines_to_draw
 
+pytestmark = pytest.mark.costly
+
 FILE = """
 name: week
 cluster: {nodes: 3}
@@ -81,6 +83,7 @@ def page_of(*arguments, store, folder):
     return (folder / "page.html").read_text().partition("<template data-page")[0]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -183,6 +186,7 @@ def test_compare_all_takes_only_the_designs_of_a_group_that_match(tmp_path):
     assert tables_on(page) == tables_printed("compare", "--where", "cluster.fsync=2ms", store=tmp_path / "runs")
 
 
+@pytest.mark.slow
 def test_every_run_is_a_dot_in_some_chart(tmp_path):
     """Seven lines are more than a chart holds, and Dynamo lies on none."""
     store, timeouts = tmp_path / "runs", [f"{300 + step}ms" for step in range(7)]

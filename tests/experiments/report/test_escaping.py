@@ -46,6 +46,7 @@ def test_an_element_holds_its_text_and_attributes_and_nothing_else(text, value):
     assert reader.text == printable(text)
 
 
+@pytest.mark.costly
 @settings(max_examples=50)
 @given(
     st.recursive(
@@ -79,6 +80,7 @@ def nothing_ran(seen) -> bool:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("evil", [EVIL, QUOTES])
 def test_script_tags_in_keys_values_kinds_details_reasons_and_notes_stay_text(evil, tmp_path, browser):
     evidence = {"anomalies": {"stale": [{"operations": [3, 9], "what": evil}]}}
@@ -103,6 +105,7 @@ def test_script_tags_in_keys_values_kinds_details_reasons_and_notes_stay_text(ev
     assert nothing_ran(seen)
 
 
+@pytest.mark.slow
 def test_script_tags_in_names_stay_text_on_every_page(tmp_path, browser):
     """A file may not hold such names; a run's folder that somebody passes on may."""
     text = f"""\

@@ -105,6 +105,7 @@ def test_operations_of_a_process_stand_side_by_side_though_one_follows_at_once()
     assert one.right == next_one.left == beside.left
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("evidence", "places_named"),
     [

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from support.command import splitbrain, write
 from support.stores.made_harms import grave
 from support.stores.made_periods import Fault, cut, failed, made, scenarios_of, stale, taking
@@ -59,6 +60,7 @@ def test_the_list_of_a_run_has_every_period_in_order_of_time():
     assert "3 writes lost" in rows["at the end"]
 
 
+@pytest.mark.slow
 def test_each_run_of_a_table_is_opened_by_some_cell(tmp_path):
     ran = splitbrain("run", write(tmp_path, PLACES), store=tmp_path / "runs")
     assert splitbrain("report", "@last-group", "-o", tmp_path / "page.html", store=tmp_path / "runs").code == 0, ran

@@ -1,5 +1,6 @@
 """Retries and queues over time, from the record."""
 
+import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.pipeline.run_pages import page_of_run
@@ -16,6 +17,7 @@ chaos: [{at: 1s, surge: {factor: 5}, for: 1s}]
 """
 
 
+@pytest.mark.costly
 def test_what_was_sent_again_and_what_waited_is_drawn_from_the_record(tmp_path):
     splitbrain("run", write(tmp_path, RUSH), store=tmp_path / "s")
     stored = find_run(tmp_path / "s", "@last")
@@ -32,6 +34,7 @@ def test_what_was_sent_again_and_what_waited_is_drawn_from_the_record(tmp_path):
     }
 
 
+@pytest.mark.costly
 def test_a_run_without_retries_and_workers_has_no_such_charts(tmp_path):
     calm = RUSH.replace(", workers: 1", "").replace(", retry: {attempts: 2, after: 400ms}", "")
     splitbrain("run", write(tmp_path, calm), store=tmp_path / "s")

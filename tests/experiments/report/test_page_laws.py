@@ -8,6 +8,8 @@ import pytest
 from support.command import ended, splitbrain, start, write
 from support.laws.periods import interrupting
 
+pytestmark = pytest.mark.costly
+
 RELEASED = Path(__file__).parents[2] / "released" / "22c26c8" / "store"
 PAPER_PX = 703  # between the margins of A4
 FILTER = "cluster.fsync < 5ms AND system.raft.election_timeout < 200ms"
@@ -151,6 +153,7 @@ def is_in_view(seen, selector):
     return 0 <= box["y"] < seen.page.viewport_size["height"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_wide_screen_shows_each_table_once_and_whole(browser, pages, kind):
     seen = browser.open(pages[kind])
@@ -164,6 +167,7 @@ def test_a_wide_screen_shows_each_table_once_and_whole(browser, pages, kind):
     assert seen.said == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_phone_needs_no_sideways_scrolling_and_breaks_no_name(browser, pages, kind):
     seen = browser.open(pages[kind], width=390)
@@ -173,6 +177,7 @@ def test_a_phone_needs_no_sideways_scrolling_and_breaks_no_name(browser, pages, 
     assert texts_where(seen, ".legend", "getComputedStyle(element).position === 'sticky'") == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_paper_has_all_cells_and_headings_and_nothing_for_the_mouse(browser, pages, kind):
     seen = browser.open(pages[kind], width=PAPER_PX)
@@ -187,6 +192,7 @@ def test_paper_has_all_cells_and_headings_and_nothing_for_the_mouse(browser, pag
     assert [word for word in ("click", "drag", "point at", "arrow keys") if word in prose] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", KINDS)
 def test_keys_reach_all_that_moves_and_zoom_the_charts(browser, pages, kind):
     seen = browser.open(pages[kind])
@@ -208,11 +214,13 @@ def test_the_first_sheet_names_the_filter_and_the_only_design(browser, pages):
     assert is_in_view(seen, "#selection")
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("kind", ["sweep", "designs", "scenarios", "run"])
 def test_the_first_screen_has_a_picture(browser, pages, kind):
     assert is_in_view(browser.open(pages[kind]), "svg.sweep, .cell-chart, svg.cluster")
 
 
+@pytest.mark.slow
 def test_a_sort_by_latency_ascends_between_its_labels(browser, pages):
     seen = browser.open(pages["sweep"])
     seen.page.get_by_role("button", name="p50", exact=True).click()
@@ -226,6 +234,7 @@ def test_a_sort_by_latency_ascends_between_its_labels(browser, pages):
         assert has_label or earlier_ms <= later_ms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("width", [390, 1280])
 def test_scenarios_begin_with_the_worst_failures_and_details_lead_back(browser, pages, width):
     seen = browser.open(pages["scenarios"], width=width, reduced_motion="reduce")
@@ -247,6 +256,7 @@ def test_scenarios_begin_with_the_worst_failures_and_details_lead_back(browser, 
     assert is_in_view(seen, ".harms thead")
 
 
+@pytest.mark.slow
 def test_the_focus_returns_to_the_link_that_opened_a_run(browser, pages):
     seen = browser.open(pages["sweep"])
     link = seen.page.locator(".squares a[href]").last
@@ -257,6 +267,7 @@ def test_the_focus_returns_to_the_link_that_opened_a_run(browser, pages):
     assert link.evaluate("link => link === document.activeElement")
 
 
+@pytest.mark.slow
 def test_go_to_takes_a_time_with_its_unit(browser, pages):
     seen = browser.open(pages["run"])
     for typed, seconds in {"2s": 2, "3,5": 3.5, "1500 ms": 1.5}.items():

@@ -22,6 +22,8 @@ from splitbrain.experiments.views.report.breaks import breaks
 from splitbrain.experiments.views.report.meter_lines import meter_lines
 from splitbrain.experiments.views.report.series import Bins
 
+pytestmark = pytest.mark.costly
+
 SHOP = """\
 from splitbrain.nodes import Service, ServiceSettings
 
@@ -154,6 +156,7 @@ def test_a_verdict_of_a_release_gets_its_marks_from_the_events(store, tmp_path):
         assert breaks(source)[0].at_ns == first_violation_ns(run)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("limit", "value", "pages", "said"),
     [
@@ -172,6 +175,7 @@ def test_a_page_says_what_it_leaves_out(tmp_path, monkeypatch, limit, value, pag
     assert text.count("<template") == len(set(re.findall(r'href="#(run-\w+)"', text))) == pages
 
 
+@pytest.mark.slow
 def test_a_failed_check_without_a_time_is_named_instead_of_marked(tmp_path):
     verdict = Verdict(valid=False, checked=1, reason="lost", violations=(Violation(text="lost"),))
     run = made_run(tmp_path / "runs", 20, verdicts={"books_balance": verdict}, ok=False)

@@ -14,6 +14,8 @@ from splitbrain.cluster.journal import FaultHealed, FaultInjected, Journal
 from splitbrain.experiments.results.opening import find_run, open_run
 from splitbrain.experiments.results.store import StoredRun, load_recording
 
+pytestmark = pytest.mark.costly
+
 SPLIT = """\
 name: split
 description: Two sides, each with a leader of its own.
@@ -62,6 +64,7 @@ def domain(seen, panel="latency"):
     return min(times), max(times)
 
 
+@pytest.mark.slow
 def test_the_page_opens_without_an_error_and_asks_for_nothing(quiet, split, browser):
     for _, page in (quiet, split):
         seen = browser.open(page)
@@ -97,6 +100,7 @@ def test_a_run_without_anything_in_it_says_so(tmp_path, browser):
     assert "no operation was measured" in seen.page.locator("[data-chart=latency]").text_content()
 
 
+@pytest.mark.slow
 def test_a_finger_points_and_moves(split, browser):
     seen = browser.open(split[1], width=390, has_touch=True)
     chart = seen.page.locator("[data-chart=latency] .surface")
@@ -105,6 +109,7 @@ def test_a_finger_points_and_moves(split, browser):
     assert seen.page.locator(".tip").is_visible()
 
 
+@pytest.mark.slow
 def test_tab_reaches_the_charts_and_every_control_has_a_name(split, browser):
     seen = browser.open(split[1])
     reached = set()
@@ -118,6 +123,7 @@ def test_tab_reaches_the_charts_and_every_control_has_a_name(split, browser):
     assert seen.page.locator("button, input, select, a").evaluate_all(nameless) == 0
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_the_page_follows_the_systems_colours_and_the_button_overrides_them(quiet, browser, scheme):
     seen = browser.open(quiet[1], scheme=scheme)
@@ -129,6 +135,7 @@ def test_the_page_follows_the_systems_colours_and_the_button_overrides_them(quie
     assert seen.page.evaluate(light) is False
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("width", [390, 768, 1280])
 def test_the_page_is_never_wider_than_the_screen(split, browser, width):
     seen = browser.open(split[1], width=width)
@@ -136,6 +143,7 @@ def test_the_page_is_never_wider_than_the_screen(split, browser, width):
     assert seen.said == []
 
 
+@pytest.mark.slow
 def test_nothing_moves_by_itself_where_motion_is_unwanted(split, browser):
     seen = browser.open(split[1], reduced_motion="reduce")
     assert seen.page.evaluate("getComputedStyle(document.documentElement).scrollBehavior") == "auto"
@@ -192,6 +200,7 @@ def cut_off(stored, recording):
     return stored
 
 
+@pytest.mark.slow
 def test_a_thousand_operations_and_their_messages(tmp_path, browser):
     stored = made_run(tmp_path / "runs", 1_000, messages=2_000)
     page = page_of(stored, tmp_path)
@@ -201,7 +210,7 @@ def test_a_thousand_operations_and_their_messages(tmp_path, browser):
     first_paint_ms(seen)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_a_million_operations_make_a_page_below_5_mb(tmp_path, browser, capsys):
     stored = made_run(tmp_path / "runs", 1_000_000, messages=300_000, faults=6)

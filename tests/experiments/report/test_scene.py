@@ -29,6 +29,8 @@ from splitbrain.experiments.views.report.fault_marks import rules
 from splitbrain.experiments.views.report.page import Page
 from splitbrain.experiments.views.report.scene import scene
 
+pytestmark = pytest.mark.costly
+
 SECOND = 10**9
 RELEASED = Path(__file__).parents[2] / "released"
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
@@ -214,6 +216,7 @@ def test_faults_after_the_fiftieth_share_a_line(tmp_path):
     assert faults[-1].startswith("250 more faults")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("regions", [1, 2, 9, 20])
 def test_no_two_boxes_or_servers_of_the_picture_overlap(regions, tmp_path, browser):
     plan = plan_in(dict.fromkeys(list(load_profile("aws-2025").regions)[:regions], -(-30 // regions)))
@@ -239,6 +242,7 @@ def test_no_box_hides_a_part_of_a_round_trip(tmp_path, browser):
         assert a["right"] < b["left"] or b["right"] < a["left"] or a["bottom"] < b["top"] or b["bottom"] < a["top"]
 
 
+@pytest.mark.slow
 def test_a_line_moves_the_picture_to_its_time(cut, tmp_path, browser):
     seen = browser.open(page_of(tmp_path, {"<b>raft": [cut[1]]}), width=400)
     seen.page.get_by_text("partition: ").click()
@@ -252,6 +256,7 @@ def test_a_line_moves_the_picture_to_its_time(cut, tmp_path, browser):
     assert (seen.said, seen.asked) == ([], [])
 
 
+@pytest.mark.slow
 def test_a_second_row_of_leaders_has_only_the_time_in_which_two_led(cut, tmp_path, browser):
     data = cut[1] | {"span": [0, 10], "lanes": [["leader", [[0, 5, "n1"], [4, 10, "n3"]]]]}
     page = browser.open(page_of(tmp_path, {"": [data]})).page
@@ -260,6 +265,7 @@ def test_a_second_row_of_leaders_has_only_the_time_in_which_two_led(cut, tmp_pat
     assert rows == [[["n1", 0, 40], ["n3", 40, 60]], [["n1", 40, 10]]]
 
 
+@pytest.mark.slow
 def test_a_variant_that_lacks_the_chosen_seed_says_which_it_shows(cut, tmp_path, browser):
     seen = browser.open(page_of(tmp_path, {"a": [cut[1], cut[1] | {"seed": 2, "faults": []}], "b": [cut[1]]}))
     seen.page.get_by_label("The seed that is shown").select_option("seed 2")
@@ -267,6 +273,7 @@ def test_a_variant_that_lacks_the_chosen_seed_says_which_it_shows(cut, tmp_path,
     assert seen.count(".bands i") == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("motion", ["no-preference", "reduce"])
 def test_playing_passes_each_fault_and_stops_at_the_end(motion, cut, tmp_path, browser):
     seen = browser.open(page_of(tmp_path, {"": [cut[1]]}), reduced_motion=motion, before=MANUAL_TIMER)
@@ -279,6 +286,7 @@ def test_playing_passes_each_fault_and_stops_at_the_end(motion, cut, tmp_path, b
     assert seen.text("[data-part=tools] button") == "▶ Play"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("release", sorted(path.parent.name for path in RELEASED.glob("*/store")))
 def test_the_runs_of_each_release_are_drawn(release, tmp_path, browser):
     store = shutil.copytree(RELEASED / release / "store", tmp_path / "store")

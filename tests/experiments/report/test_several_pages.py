@@ -9,6 +9,8 @@ from splitbrain.experiments.results.opening import find_group
 from splitbrain.experiments.results.store.source import opened
 from splitbrain.experiments.views.report import overlay
 
+pytestmark = pytest.mark.costly
+
 VARIANTS = """\
 variants:
   quick: {}
@@ -27,6 +29,7 @@ def store(tmp_path_factory):
     return folder / "runs"
 
 
+@pytest.mark.slow
 def test_a_group_shows_every_run_in_its_table_and_as_a_dot_of_each_metric(store, tmp_path, browser):
     said = splitbrain("report", "@last-group", "-o", tmp_path / "g.html", "--json", store=store)
     runs = find_group(store, "@last-group")
@@ -51,6 +54,7 @@ def test_a_group_shows_every_run_in_its_table_and_as_a_dot_of_each_metric(store,
     assert phone.page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
+@pytest.mark.slow
 def test_a_comparison_shows_each_metric_and_each_percentile(store, tmp_path, browser):
     ids = [run.origin.run for run in find_group(store, "@last-group")]
     quick, slow = ids[0], ids[-1]
@@ -97,6 +101,7 @@ def test_the_lines_of_regions_and_functions_add_up_to_the_whole(regions, named):
         assert [sum(values) for values in zip(*lines, strict=True)] == drawn["lines"][name]
 
 
+@pytest.mark.slow
 def test_the_first_screen_reaches_the_strips_and_a_menu_splits_the_charts(regions, browser):
     seen = browser.open(regions / "page.html", width=1360)
     strips = seen.page.locator("[data-part=strips]").bounding_box()

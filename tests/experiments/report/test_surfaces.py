@@ -2,6 +2,8 @@
 
 from pathlib import Path
 
+import pytest
+
 import splitbrain
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.views.overview.surfaces import surfaces
@@ -32,6 +34,7 @@ def ran(store: Path, **more: object) -> list[StoredRun]:
     return [run.stored for run in splitbrain.run(document | more, store=store).runs]
 
 
+@pytest.mark.costly
 def test_a_surface_has_a_cell_for_each_place_and_knows_who_reaches_the_figure(tmp_path: Path) -> None:
     (surface,) = surfaces([(run.plan, run.summary) for run in ran(tmp_path)])
     assert (surface.metric, surface.axes, surface.figures) == ("latency_p50_ms", (QUERY, WORKERS), (5.0,))
@@ -48,5 +51,6 @@ def test_a_surface_has_a_cell_for_each_place_and_knows_who_reaches_the_figure(tm
     assert "passes 5 ms" in page
 
 
+@pytest.mark.costly
 def test_a_matrix_of_one_setting_has_none(tmp_path: Path) -> None:
     assert not list(surfaces([(run.plan, run.summary) for run in ran(tmp_path, matrix={QUERY: ["1ms", "20ms"]})]))

@@ -34,6 +34,7 @@ def swept(tmp_path_factory):
     return text, document, [open_run(path.parent) for path in store.glob("*/summary.json")]
 
 
+@pytest.mark.costly
 def test_a_sweep_over_quorums_shows_latency_against_staleness(swept):
     text, document, runs = swept
     fast, fresh = (point["medians"] for point in document["points"])
@@ -44,6 +45,7 @@ def test_a_sweep_over_quorums_shows_latency_against_staleness(swept):
     assert TITLE in page_of_sides(by_point(runs), Drawn(), PageOptions({})).html()
 
 
+@pytest.mark.slow
 def test_marks_of_a_failed_check_go_on_as_long_as_reads_are_stale(swept):
     with opened(max(swept[2], key=lambda run: run.summary.metrics["stale_reads_share"])) as source:
         first, *later = breaks.drawn(source)["breaks"]
@@ -52,6 +54,7 @@ def test_marks_of_a_failed_check_go_on_as_long_as_reads_are_stale(swept):
     assert later[-1]["at"] > 1_500_000_000
 
 
+@pytest.mark.costly
 def test_a_sweep_says_where_clients_ran_out(tmp_path):
     file = write(tmp_path, QUORUM.replace("w: 1", "w: 3").replace("2s", "1s"))
     asked = ("sweep", file, "--over", "workload.register.clients=3,60")

@@ -43,6 +43,7 @@ def digests(ended: dict[int, Finished | Exception]) -> list[str | None]:
     return [done.summary.digest for _, done in sorted(ended.items()) if isinstance(done, Finished)]
 
 
+@pytest.mark.costly
 def test_a_pool_gives_what_one_process_gives_run_by_run(plans: list[Plan], tmp_path: Path) -> None:
     alone = run_all(batch(plans, tmp_path, workers=1))
     pooled = run_all(batch(plans, tmp_path, workers=2))
@@ -62,6 +63,7 @@ def test_a_worker_gets_its_own_plan_and_only_the_number_of_the_others(plans, tmp
     assert [error.args for error in ended.values()] == [(0, 4)] * 4
 
 
+@pytest.mark.costly
 def test_runs_are_in_the_order_of_their_plans_although_a_worker_is_late(
     plans: list[Plan], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -96,6 +98,7 @@ def killer(plans: list[Plan], when: Any) -> Any:
     return run_one
 
 
+@pytest.mark.costly
 def test_a_process_that_dies_once_loses_no_run(
     plans: list[Plan], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -114,6 +117,7 @@ def test_a_process_that_dies_once_loses_no_run(
     assert all(isinstance(done, Finished) for done in ended.values())
 
 
+@pytest.mark.costly
 def test_a_plan_that_always_kills_its_process_is_lost_and_no_other_is(
     plans: list[Plan], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -124,6 +128,8 @@ def test_a_plan_that_always_kills_its_process_is_lost_and_no_other_is(
     assert "its process died" in str(ended[2])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("workers", [1, 2])
 @pytest.mark.parametrize("error", [ZeroDivisionError("a bug"), StoreError("disk full")])
 def test_a_bug_ends_a_command_and_loses_a_sweep_one_point(
@@ -144,6 +150,7 @@ def test_a_bug_ends_a_command_and_loses_a_sweep_one_point(
         run_all(batch(plans, tmp_path, workers=workers))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workers", [1, 2])
 def test_a_fabric_that_fails_is_the_last_word_unless_the_batch_keeps_going(
     plans: list[Plan], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, workers: int

@@ -97,6 +97,7 @@ def test_a_mistake_is_explained(written: dict[str, Any], message: str) -> None:
         plan_of(written)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "steps",
     [
@@ -127,6 +128,7 @@ def test_the_number_of_clients_stands_in_the_plan(written: dict[str, Any], clien
     assert plan_of(written).workloads[0].settings["clients"] == clients
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "fault",
     [

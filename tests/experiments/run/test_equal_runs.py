@@ -25,6 +25,8 @@ from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.leader_places import TARGET_SETTINGS
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
+pytestmark = pytest.mark.costly
+
 REGIONS = ("us-east-1", "us-east-2", "ca-central-1")
 SETTINGS = {"clock_jump": {"by": "1s"}, "delay": {"time": "100ms"}, "slow_fsync": {"time": "100ms"}}
 
@@ -112,7 +114,7 @@ def test_a_used_store_gives_the_files_of_fresh_runs_also_after_the_old_ones_are_
     assert_equals_fresh(file, file | edit)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "design",
     [
@@ -145,6 +147,7 @@ def test_each_digest_is_simulated_once(fault, tmp_path, simulated):
     assert all(done.is_reused for done in second)
 
 
+@pytest.mark.slow
 def test_an_edit_runs_only_its_design_again_also_in_a_pool(tmp_path):
     run(plans_of(table(variants={"a": {}, "b": {}})), tmp_path, workers=2)
     edited = run(plans_of(table(variants={"a": {}, "b": {"cluster": {"fsync": "2ms"}}})), tmp_path, workers=2)
@@ -157,6 +160,7 @@ def test_other_sources_run_again(tmp_path, monkeypatch):
     assert not any(done.is_reused for done in run(plans_of(table()), tmp_path))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("name", ["events.parquet", "summary.json"])
 def test_damaged_runs_are_made_again(name, tmp_path):
     old = run(plans_of(table()), tmp_path)
@@ -167,6 +171,7 @@ def test_damaged_runs_are_made_again(name, tmp_path):
     assert sum(path.is_dir() for path in tmp_path.glob("*-places-*")) == 2 * len(old)
 
 
+@pytest.mark.slow
 def test_a_replay_and_a_table_with_a_users_function_always_run(tmp_path, simulated):
     (tmp_path / "own.py").write_text("def one(run):\n    return 1\n")
     file = table(metrics=[f"{tmp_path}/own.py:one"])
@@ -178,6 +183,7 @@ def test_a_replay_and_a_table_with_a_users_function_always_run(tmp_path, simulat
     assert len(simulated) == 1
 
 
+@pytest.mark.slow
 def test_one_job_holds_no_recording_of_an_earlier_run(tmp_path, monkeypatch):
     held, run_plan = [], runner.run_plan
 

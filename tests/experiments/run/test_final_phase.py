@@ -135,6 +135,7 @@ def elements_at_the_end(written: dict[str, Any], seed: int) -> list[set[int]]:
     return [loop.nodes[server].actor.elements for server in range(3)]
 
 
+@pytest.mark.costly
 def test_the_page_does_what_it_shows_and_its_run_is_judged_again_without_its_code(file: Path, tmp_path: Path) -> None:
     copy = tmp_path / "code" / file.name
     copy.parent.mkdir()
@@ -149,6 +150,7 @@ def test_the_page_does_what_it_shows_and_its_run_is_judged_again_without_its_cod
         assert (judged.verdicts["set"].valid, judged.metrics) == (is_valid, stored.metrics)
 
 
+@pytest.mark.costly
 def test_a_set_is_invalid_exactly_if_a_server_ends_without_an_acknowledged_element(file: Path) -> None:
     chaos = [{"at": "1s", "partition": {"halves": "random"}}, {"at": "2050ms", "crash": {"nodes": "random"}}]
     outcomes = set()
@@ -218,6 +220,7 @@ def test_calls_that_overlap_get_no_note_of_a_single_client(file: Path) -> None:
     assert judged.notes == ()
 
 
+@pytest.mark.costly
 def test_a_counter_gets_the_phase_and_is_judged_by_it(file: Path) -> None:
     def verdict(**keys: Any) -> set[bool | str]:
         return valid(run(document(file, "Sum", "Amounts", check=["g-counter", "pn-counter"], **keys))[1])
@@ -254,6 +257,7 @@ def test_a_server_that_a_lasting_rollout_has_stopped_runs_again() -> None:
     assert valid(judged) == {True}
 
 
+@pytest.mark.costly
 def test_a_sloppy_quorum_gets_definite_verdicts_under_faults_that_last_to_the_end() -> None:
     assert all(valid(run(DYNAMO, seed)[1]) == {True} for seed in range(12))
 
@@ -285,6 +289,7 @@ def test_replicas_that_nothing_repairs_are_invalid() -> None:
     assert judged.metrics["keys_apart"] > 0
 
 
+@pytest.mark.costly
 def test_the_phase_changes_only_the_metrics_of_the_final_state() -> None:
     workloads = [{"name": name, "register": {"rate": "30/s", "keys": 2}} for name in ("a", "b")]
     written = {
@@ -308,6 +313,7 @@ def test_the_phase_changes_only_the_metrics_of_the_final_state() -> None:
     assert keys == sorted([(w, f"{w}/k{n}" if w != "c" else f"k{n}") for w in "abc" for n in (1, 2)] * 3)
 
 
+@pytest.mark.costly
 def test_a_history_on_disk_gets_the_verdicts_of_one_in_memory(tmp_path: Path) -> None:
     settings = {"r": 1, "w": 1, "anti_entropy": "none", "hinted_handoff": False, "read_repair": "none"}
     path = tmp_path / "apart.yaml"
@@ -322,7 +328,7 @@ def test_a_history_on_disk_gets_the_verdicts_of_one_in_memory(tmp_path: Path) ->
     assert judged.metrics == pytest.approx(stored.metrics)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Path) -> None:
     path, chaos = tmp_path / "hunt.yaml", [{"random": {"between": "1s"}, "restart": {"nodes": "random"}}]
     path.write_text(yaml.safe_dump(document(file, durable=False, check=["set"], chaos=chaos)))
@@ -335,6 +341,7 @@ def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Pa
     assert valid(run(found, found["seed"])[1]) == {True}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("calls", "keys", "message"),
     [
@@ -384,6 +391,7 @@ def test_the_phase_runs_on_ray_and_waits_for_a_restarted_server(ray_session: Non
     assert recording.end_ns < 300 * SECOND
 
 
+@pytest.mark.costly
 def test_the_workload_of_the_guide_shows_a_lost_element(file: Path, tmp_path: Path) -> None:
     (code,) = (block for block in re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S) if "final_calls" in block)
     (tmp_path / "adds.py").write_text(code)

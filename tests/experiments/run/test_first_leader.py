@@ -14,6 +14,7 @@ FILE = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("changes", "region"),
     [

@@ -37,7 +37,7 @@ def lasting(plan: Plan, busy_ns: int) -> Plan:
     return replace(plan, duration_ns=busy_ns + settle_ns, warm_up_ns=0, chaos=chaos, stop_when=(), steady_state=None)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("path", KINDS, ids=lambda path: path.stem)
 def test_no_function_that_matters_grows_with_the_square_of_the_duration(path: Path, tmp_path: Path):
     """Four times the duration. A function matters if it runs a fiftieth of all lines."""

@@ -137,6 +137,7 @@ def test_a_handler_that_raises_ends_the_run_as_its_failure(caller, repeat):
     assert failure is None or "IndexError: a hole" in failure
 
 
+@pytest.mark.costly
 @each_caller
 @pytest.mark.parametrize(
     ("kind", "action"),
@@ -163,6 +164,7 @@ def test_a_livelock_ends_the_run_as_its_failure(caller, repeat):
     assert failure is None or "Livelock: at 0.001 s, no time has passed in 384 steps" in failure
 
 
+@pytest.mark.costly
 @each_caller
 def test_fewer_steps_at_one_moment_are_no_livelock(caller, repeat):
     acts = repeat(3 * BULK - 1)

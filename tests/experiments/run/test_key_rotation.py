@@ -70,6 +70,8 @@ def assert_reads_each_key_everywhere(run):
     assert METRICS["writes_lost"].of(Sample(run, ())) == 0
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("workload", ["set", "append"])
 def test_the_elements_that_later_reads_return_do_not_grow_with_the_run(plan, workload):
     run = recorded(plan(workload={workload: {"rate": "2000/s", "keys": 4, "clients": 300}}, duration="4s"))
@@ -128,6 +130,7 @@ def test_final_reads_end_when_none_succeeds_for_a_timeout(plan):
     assert run.end_ns - run.final.reads_from_ns == 300e6
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("index", "after"), [(0, 0), (0, 70), (70, 70)], ids=["early", "retired", "late"])
 @pytest.mark.parametrize("has_final", [True, False])
 def test_one_lost_write_is_seen(plan, tmp_path, index, after, has_final):

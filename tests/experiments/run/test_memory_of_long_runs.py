@@ -58,12 +58,12 @@ def peak_mb(seconds: int, folder: Path, *, many: int = 2_000) -> float:
 
 
 @skip_without("linux")
-@pytest.mark.long
+@pytest.mark.slow
 def test_three_times_the_virtual_time_takes_no_more_memory(tmp_path):
     assert peak_mb(30, tmp_path / "long") < peak_mb(10, tmp_path / "short") + MOST_GROWTH_MB
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @skip_without("linux")
 def test_what_is_held_would_be_seen_to_grow(tmp_path):
     """The bound is one that runs which hold everything exceed."""

@@ -75,6 +75,7 @@ list(in_pools(work, zip(itertools.count(), itertools.repeat(bytes(1 << 20))), 2)
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_one_signal_to_the_group_ends_a_pool_whose_messages_exceed_a_pipe(number: int) -> None:
     command = [sys.executable, "-c", LARGE_MESSAGES, str(int(number))]
@@ -102,6 +103,7 @@ first.close()
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("code", [FORKING_WORKER, TWO_POOLS], ids=["death", "interrupt"])
 def test_another_fork_hides_neither_a_workers_death_nor_an_interrupt(code: str) -> None:
     head = """import os, time

@@ -6,6 +6,8 @@ import pytest
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 EXPERIMENT = {
     "name": "levels",
     "cluster": {"nodes": 3, "cpu": {"message": "200us"}, "bandwidth": "10Mbit/s"},
@@ -61,6 +63,7 @@ def test_a_busy_cpu_is_told_and_an_endless_one_is_not(runs: dict[str, splitbrain
     assert "utilisation_max" not in free.metrics
 
 
+@pytest.mark.slow
 def test_a_run_has_the_metrics_of_its_system_as_far_as_it_recorded_them(
     runs: dict[str, splitbrain.Run], tmp_path: Path
 ) -> None:

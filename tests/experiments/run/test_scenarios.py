@@ -20,6 +20,8 @@ from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.request import Changes, plans_of, plans_of_mapping
 from splitbrain.experiments.text.bad_request import BadRequest
 
+pytestmark = pytest.mark.costly
+
 BASE = {"name": "s", "cluster": {"nodes": 3}, "workload": {"register": {"rate": "20/s"}}, "duration": "2s"}
 VARIANTS = {"raft": {"system": "raft"}, "dynamo": {"system": "dynamo"}}
 
@@ -134,6 +136,7 @@ def test_only_an_incomplete_group_of_the_same_plans_is_continued(tmp_path):
     assert run(duration="3s")[1] != anew[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("folder", ["own", "elsewhere"])
 @pytest.mark.parametrize("edit", ["", "BATCH = 2"])
 def test_a_group_is_not_continued_with_other_code(tmp_path, monkeypatch, folder, edit):
@@ -150,6 +153,7 @@ def test_a_group_is_not_continued_with_other_code(tmp_path, monkeypatch, folder,
     assert (splitbrain.run(file, store=tmp_path / "runs", jobs=1).runs[1].stored.path == kept) == (not edit)
 
 
+@pytest.mark.sampled(every=2)
 @needs_stepper
 @pytest.mark.parametrize("edit", ["", "# edited"])
 def test_a_group_of_a_program_is_continued_unless_it_was_edited(tmp_path, edit):
@@ -163,6 +167,7 @@ def test_a_group_of_a_program_is_continued_unless_it_was_edited(tmp_path, edit):
     assert (splitbrain.run(file, store=tmp_path / "runs", jobs=1).runs[1].stored.path == kept) == (not edit)
 
 
+@pytest.mark.slow
 def test_variants_of_faults_are_shown_as_scenarios_and_remain_variants(tmp_path):
     def table(key, **more):
         rows = {"calm": {"chaos": []}, "down": {"chaos": steps("crash"), **more}}

@@ -14,6 +14,8 @@ from splitbrain.experiments.run import recorder, second_process
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.run.trial import plan_of
 
+pytestmark = pytest.mark.costly
+
 DOCUMENT = {
     "name": "second",
     "cluster": {"nodes": 3},
@@ -52,6 +54,7 @@ def test_the_second_process_finds_the_same(tmp_path):
     assert (summary.ok, summary.effects.injected) == (False, 1)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("held", [100, 400], ids=["rightly", "wrongly"])
 def test_it_finds_the_same_of_a_run_that_it_expects_to_be_long(tmp_path, monkeypatch, held):
     """The run is stopped long before its planned end."""

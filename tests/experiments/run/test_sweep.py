@@ -52,6 +52,7 @@ def test_the_same_sweep_has_the_same_name_and_another_has_another(grid: Sweep, t
     assert plan_sweep(path, AXES, sets={"repeat": "3"}, fabric="sim").name != grid.name
 
 
+@pytest.mark.costly
 def test_an_interrupted_sweep_goes_on_where_it_stopped(
     grid: Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -86,6 +87,7 @@ def test_sweeps_at_the_same_time_have_a_group_each(grid: Sweep, tmp_path: Path) 
             sweep(grid, tmp_path, stop, jobs=1)
 
 
+@pytest.mark.costly
 def test_a_lost_point_loses_no_other_and_is_tried_again_next_time(
     grid: Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -1,6 +1,7 @@
 """The columns of a sweep's Parquet file."""
 
 import duckdb
+import pytest
 from support.command import splitbrain
 
 EXPERIMENT = """
@@ -14,6 +15,7 @@ expect: [ok == 0]
 """
 
 
+@pytest.mark.costly
 def test_no_metric_replaces_another_column(tmp_path):
     (tmp_path / "own.py").write_text("def seed(run):\n    return 77\n")
     (tmp_path / "columns.yaml").write_text(EXPERIMENT)

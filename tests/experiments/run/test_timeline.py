@@ -9,6 +9,8 @@ from splitbrain.experiments.measure.recording import long_history
 from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.upgrade.summary import upgraded_summary
 
+pytestmark = pytest.mark.costly
+
 CUT = {
     "name": "cut",
     "cluster": {"regions": {"us-east-1": 2, "us-east-2": 1}},

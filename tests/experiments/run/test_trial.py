@@ -28,10 +28,12 @@ def test_a_trial_has_the_digest_and_the_verdicts_of_the_recorded_run(tmp_path: P
     assert trial.violated == {name for name, verdict in recorded.verdicts.items() if verdict.valid is False} == set()
 
 
+@pytest.mark.costly
 def test_a_seed_in_place_of_the_documents_gives_another_run() -> None:
     assert try_document(DOCUMENT).digest == try_document(DOCUMENT, 3).digest != try_document(DOCUMENT, 4).digest
 
 
+@pytest.mark.costly
 def test_a_mutant_is_condemned_by_name_with_the_reason() -> None:
     raft = {**DOCUMENT["system"]["raft"], "mutant": "commit-without-majority"}
     trials = [try_document({**DOCUMENT, "system": {"raft": raft}}, seed) for seed in range(5)]

@@ -97,6 +97,7 @@ def lines_at(**places):
     return [row.where for row in joined_places(scenarios_of({"cut": [places]}).rows)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("at_eu", "at_us", "are_alike"),
     [

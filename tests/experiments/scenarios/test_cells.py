@@ -115,6 +115,7 @@ def test_a_harm_with_too_few_requests_to_tell_is_stated():
     assert "too few requests to tell" in text(cut().having(harm(who=USERS, is_unknown=True)))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("hit", "expected"),
     [(stale(0, 20, every=5), "stale reads as without faults"), (failed(0, 20, every=5), "failures as without faults")],

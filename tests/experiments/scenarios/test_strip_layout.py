@@ -72,6 +72,7 @@ def test_spare_room_goes_to_the_column_that_needs_it():
     assert f"{title} {STRIP} down 3 s (300)" in squeezed(drawn({title: [outage(3)]}, width=60))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("failures", "has_strips"), [(3, False), (22, True)])
 def test_only_a_long_table_gets_strips(failures, has_strips):
     runs = [outage(1 + index / 10, stale(9, 10, "eu", every=2)) for index in range(failures)]

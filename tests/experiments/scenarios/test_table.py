@@ -2,6 +2,7 @@
 
 from functools import cache
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.stores.made_harms import grave
@@ -78,6 +79,7 @@ def table_with_each_kind_of_cell():
     return scenarios_of({"cut": designs})
 
 
+@pytest.mark.costly
 @given(st.data(), st.integers(1, 5), st.integers(60, 120))
 def test_the_lines_fit_the_width_of_the_screen(data, designs, width):
     table = table_with_each_kind_of_cell()

@@ -48,6 +48,7 @@ def sum_of(line, **known):
     return found.wrong.get("it") or text_of(readable(found.figures["it"]))
 
 
+@pytest.mark.costly
 @given(lines)
 def test_a_sum_comes_to_what_fractions_say_and_is_refused_where_units_differ_in_kind(known):
     found = evaluate_sums({"it": known.text}, {})
@@ -58,6 +59,7 @@ def test_a_sum_comes_to_what_fractions_say_and_is_refused_where_units_differ_in_
         assert tuple(base.dimensionality.get(name, 0) for name in ("[time]", "[size]", "[USD]")) == known.powers
 
 
+@pytest.mark.costly
 @given(some.permutations([f"sum{place}" for place in range(6)]))
 def test_sums_may_stand_in_any_order(names):
     written = {name: f"{int(name[-1])} + {f'sum{int(name[-1]) - 1}' if name != 'sum0' else 'given'}" for name in names}

@@ -17,6 +17,8 @@ from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.spec import InvalidFile, Spec, load_spec
 from splitbrain.experiments.define.spec.problem import Problem, path_text
 
+pytestmark = pytest.mark.costly
+
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
 QUIET = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.filter_too_much]
 few = settings(max_examples=125, deadline=None, suppress_health_check=QUIET)
@@ -116,7 +118,7 @@ def test_a_file_of_overwritten_bytes_never_ends_in_a_traceback(case: Broken, fli
     never_a_traceback(case, flips)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.timeout(7200)
 class TestTwentyThousand:
     """The same four, 5,000 files each."""

@@ -26,6 +26,8 @@ from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.judge.verdicts import verdicts_of
 from splitbrain.experiments.run.in_memory import InMemoryRun
 
+pytestmark = pytest.mark.costly
+
 ROWS = read_tree(COMMON).plain()["scenarios"]
 OF_DEPENDENCIES = {name for name, row in ROWS.items() if row["places"] == "dependencies"}
 REGIONS = ("us-east-1", "us-west-2", "eu-west-1")
@@ -70,12 +72,13 @@ def assert_every_row_is_run_or_left_out(path: Path) -> None:
     )
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_it_fits_every_built_in_experiment(path: Path) -> None:
     assert_every_row_is_run_or_left_out(path)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["--force", "--actor", "--services", "--server", "--program", "--tests"])
 def test_it_fits_every_starter(option: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
@@ -84,7 +87,7 @@ def test_it_fits_every_starter(option: str, tmp_path: Path, monkeypatch: pytest.
     assert_every_row_is_run_or_left_out(path)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @given(
     counts=st.lists(st.integers(1, 3), min_size=1, max_size=3).filter(lambda counts: sum(counts) > 2),
     settings=st.sampled_from([{}, {"first_leader": "n1"}, {"first_leader": REGIONS[0]}, {"voters": 3}]),
@@ -116,7 +119,7 @@ def test_faults_reach_every_kind_of_server_and_link(counts: list[int], settings:
         assert len(hit) == len(set(hit))
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("path", [path for path in FILES if "\nservices:" in path.read_text()], ids=lambda p: p.stem)
 def test_services_that_exchange_messages_have_a_link(path: Path) -> None:
     spec = load_spec(path)
@@ -132,9 +135,10 @@ def test_services_that_exchange_messages_have_a_link(path: Path) -> None:
                 assert max(ends) in run.topology.clients or one == other or f"{one}/{other}" in links
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cluster",
-    [{"nodes": 3}, pytest.param({"regions": dict.fromkeys(REGIONS, 1), "transport": "tcp"}, marks=pytest.mark.long)],
+    [{"nodes": 3}, pytest.param({"regions": dict.fromkeys(REGIONS, 1), "transport": "tcp"}, marks=pytest.mark.slow)],
     ids=["lan", "regions"],
 )
 def test_raft_is_steady_before_each_fault_and_recovers(cluster: dict[str, Any]) -> None:
@@ -159,6 +163,7 @@ def test_the_slowest_design_sizes_the_faults_of_all() -> None:
     )
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("sizes", [(1, 1), (1, 2, 1), (2, 3)], ids=str)
 def test_each_real_service_is_dead_silent_slow_and_deployed_exactly_once(sizes: tuple[int, ...]) -> None:
     names = ("web", "db", "cache")[: len(sizes)]

@@ -104,6 +104,7 @@ def test_resent_is_true_or_false():
         plans_of(RAFT, "packet-loss", sets={"scenarios.packet-loss.resent": "tcp"})
 
 
+@pytest.mark.slow
 def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     file = RAFT | only("no-fault", "packet-loss") | {"workload": {"register": {"rate": "5/s", "timeout": "200ms"}}}
     file["scenarios"]["packet-loss"] = {"chaos.0.loss.share": "0.0001%"}
@@ -118,6 +119,8 @@ def test_the_calm_run_over_tcp_measures_its_row_and_is_no_cell(tmp_path):
     assert "no run to compare" not in said.out + said.err
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("file", "path"),
     [
@@ -136,7 +139,7 @@ def test_a_time_that_changes_no_run_sizes_nothing(file, path, tmp_path):
     assert len({plans_of(file, "no-fault", sets={path: time})[0].duration_ns for time in ("2ms", "1min")}) == 1
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_times_that_size_nothing_change_no_built_in_experiment():
     """Each such time of each system is tried once, in the first two seconds of the first experiment that has it."""
     tried = set()
@@ -163,6 +166,7 @@ def history_with(plan, index, changes):
     return run.recording().history
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("file", "sets", "wait_ms"),
     [
@@ -178,7 +182,7 @@ def test_a_time_in_use_sizes_the_runs(file, sets, wait_ms):
     assert plans_of(file, "kill", sets=sets)[0].chaos[0].for_ns == 3 * wait_ms * MS + 4 * SECOND
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "system", [{"dynamo": {"r": "one", "w": "all", "quorum": "strict", "anti_entropy": "none"}}, {"multi-raft": {}}]
 )

@@ -31,12 +31,14 @@ def refused(text: str) -> list[Problem]:
     return list(error.value.problems)
 
 
+@pytest.mark.costly
 @given(MAPPINGS, st.booleans(), st.booleans())
 def test_what_pyyaml_writes_reads_as_pyyaml_reads_it(value: dict[str, Any], flow: bool, wide: bool) -> None:
     text = yaml.safe_dump(value, default_flow_style=flow, allow_unicode=wide, sort_keys=False)
     assert parse(text, "f.yaml").plain() == yaml.safe_load(text) == value
 
 
+@pytest.mark.costly
 @given(MAPPINGS)
 def test_every_path_knows_its_line(value: dict[str, Any]) -> None:
     """The oracle is PyYAML's composer."""
@@ -57,6 +59,7 @@ def _lines(node: Any, path: tuple[str | int, ...]) -> Any:
             yield from _lines(inner, (*path, place))
 
 
+@pytest.mark.costly
 @given(VALUES)
 def test_a_value_of_python_is_a_tree_of_itself(value: Any) -> None:
     assert tree_of(value, "<mapping>").plain() == value

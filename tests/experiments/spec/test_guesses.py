@@ -86,6 +86,7 @@ def pasted(file):
     return file
 
 
+@pytest.mark.costly
 @settings(max_examples=30)
 @given(
     st.lists(st.sampled_from(list(LINES)), unique=True, max_size=4), st.lists(st.sampled_from(list(STEPS)), max_size=3)
@@ -148,6 +149,7 @@ def test_a_suggested_step_is_accepted(fault, value):
             assert not problems(BASE | {"chaos": [yaml.safe_load(step[1])]})
 
 
+@pytest.mark.costly
 @given(st.dictionaries(WORDS | st.sampled_from(list(BASE)), VALUES, min_size=1, max_size=3))
 def test_any_guess_is_accepted_or_refused_with_a_reason(change):
     assert all(problem.message for problem in problems(BASE | change))
@@ -218,6 +220,7 @@ def test_a_typing_error_is_recognised(name, at):
         assert name in comes_near(head + middle + tail, FAULTS)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_sample_of_a_fault_is_a_valid_step(fault):
     """Whether a system supports the fault is another matter."""
@@ -234,6 +237,7 @@ def said(line):
     return "\n".join(problem.message for problem in problems(BASE | mapping(line)))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("line", "expected"),
     [

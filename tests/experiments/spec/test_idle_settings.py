@@ -27,6 +27,7 @@ def spec(document: dict[str, Any]) -> Spec:
     return spec_of(tree_of(document, "file"), Path("file"), {})
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "command",
     [("validate",), ("run",), ("hunt", "--runs", 1, "--jobs", 1), ("sweep", "--over", "system.raft.reads=lease")],
@@ -42,6 +43,7 @@ def test_a_sweep_with_a_point_where_it_has_an_effect_does_not_warn(tmp_path: Pat
     assert plan_sweep(write(tmp_path, STALENESS), axes, sets={}, fabric="sim").warnings == ()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("lines", "idle"),
     [
@@ -79,6 +81,7 @@ def test_only_what_is_written_and_has_an_effect_in_no_run_is_warned_of(lines: st
     assert [problem.path.rpartition(".")[2] for problem in spec(document).idle] == idle
 
 
+@pytest.mark.slow
 def test_the_catalogue_has_no_setting_without_effect() -> None:
     files = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
     assert files
@@ -196,7 +199,7 @@ def changed(case: str) -> tuple[dict[str, Any], dict[str, Any], set[tuple[str, s
     return before, after, found
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_setting_whose_need_is_not_met_leaves_the_digest_as_it_is() -> None:
     tried = set()
     for case in cases():

@@ -32,6 +32,7 @@ def warnings_of(folder, *workloads):
     return [message for _, message in odd_keyspaces(load_spec(folder / "two.yaml").points[0].file)]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("system", "valid"), [(DYNAMO, False), ("raft", True)])
 def test_readers_see_the_writes_of_their_keyspace(system, valid):
     run, metrics = run_of(WRITERS, SHARING, system=system, duration="2s")
@@ -54,6 +55,7 @@ def test_final_reads_cover_the_keys_of_all_who_share_them():
     assert (verdicts_of(["set"], run)["set"].valid, metrics["writes_lost"]) == (True, 0)
 
 
+@pytest.mark.costly
 def test_quorums_that_overlap_for_each_workload_need_not_between_them():
     first, second = "{name: a, siblings: {rate: 9/s, r: 2, w: 1}}", "{name: b, %s siblings: {rate: 9/s, r: 1, w: 2}}"
     for keyspace, overlaps in (("", [True, True]), ("keyspace: a,", [False, True])):
@@ -61,6 +63,7 @@ def test_quorums_that_overlap_for_each_workload_need_not_between_them():
         assert [quorum.overlap for quorum in run.known_of["n"].quorums.values()] == overlaps
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("checker", ["linearizable", "sequential", "causal", "convergence", "monotonic-reads"])
 @pytest.mark.parametrize("workloads", [(WRITERS, READERS), (READERS,)])
 def test_a_check_whose_reads_could_meet_no_write_is_unknown(checker, workloads):
@@ -68,6 +71,7 @@ def test_a_check_whose_reads_could_meet_no_write_is_unknown(checker, workloads):
     assert (verdicts_of([checker], run)[checker].valid, metrics["stale_reads_share"]) == ("unknown", None)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("writes", "valid"), [("0%", "unknown"), ("50%", True)])
 def test_so_is_a_check_of_transactions_that_only_read(writes, valid):
     spied, workload = Spied(), {"list-append": {"clients": 3, "writes": writes}}

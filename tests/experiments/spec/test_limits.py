@@ -112,6 +112,7 @@ def file_with(**changes: Any) -> str:
     return "".join(f"{key}: {value}\n" for key, value in given.items()).replace("'", "")
 
 
+@pytest.mark.slow
 def test_each_numeric_key_is_refused_beyond_its_limit_with_its_line() -> None:
     found = all_numbers()
     assert len(found) > 500

@@ -68,6 +68,7 @@ def test_only_a_long_table_has_an_estimate():
     )
 
 
+@pytest.mark.costly
 def test_the_views_say_how_many_places_ran(tmp_path):
     file, page, store = tmp_path / "mine.yaml", tmp_path / "page.html", tmp_path / "runs"
     file.write_text(json.dumps(FILE | {"scenarios": {"max_places": 2, "kill": KILL}}))
@@ -88,6 +89,7 @@ def test_a_scenario_may_have_the_name_of_the_limit(scenario):
     assert not any(plan.scenario.places_in_all for plan in plans)
 
 
+@pytest.mark.costly
 def test_the_table_of_designs_names_those_that_ran_at_only_some_places(tmp_path):
     file = tmp_path / "mine.yaml"
     variants = {f"in-{count}": {"cluster": {"regions": REGIONS[:count]}} for count in (4, 5, 8)}

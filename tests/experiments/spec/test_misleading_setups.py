@@ -82,6 +82,7 @@ def test_a_stalled_disk_deposes_no_leader_that_only_writes_in_parallel(settings,
     assert warned({"raft": {"parallel_write": True, **settings}}, chaos=[stall]) == paths
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("like_etcd", "forward"), [(True, True), ("auto", True), ("auto", False), (False, True)])
 @pytest.mark.parametrize(("module", "base"), [("raft", "Raft"), ("like_etcd.requests", "EtcdLikeRaft")])
 def test_a_subclass_is_told_if_it_lacks_what_the_built_in_raft_runs(tmp_path, module, base, like_etcd, forward):

@@ -129,6 +129,7 @@ VALUES = {
 }
 
 
+@pytest.mark.costly
 @settings(max_examples=20, deadline=None)
 @given(st.fixed_dictionaries({}, optional=VALUES), st.fixed_dictionaries({}, optional=VALUES))
 def test_each_label_is_the_value_that_runs_and_gives_the_run_again(own, values):

@@ -77,6 +77,7 @@ def test_all_real_systems_are_listed():
     assert set(REAL_SYSTEMS) == {name for name, kind in SYSTEMS.items() if issubclass(kind, RealServer)}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("old", "new", "line", "message"),
     [

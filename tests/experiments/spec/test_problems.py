@@ -210,6 +210,7 @@ def test_the_file_that_all_mistakes_are_put_into_is_right(tmp_path: Path) -> Non
     assert len(load(tmp_path, file_with()).points) == 1
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("wrong", WRONG, ids=lambda wrong: f"{wrong.key}-{wrong.value}"[:60])
 def test_a_mistake_is_named_with_its_line_its_path_and_what_would_be_right(tmp_path: Path, wrong: Wrong) -> None:
     found = problems(tmp_path, file_with(**{wrong.key: wrong.value}))
@@ -237,6 +238,8 @@ def test_mistakes_that_take_several_parts_to_see_are_told_at_once_too(tmp_path: 
     assert found == [(6, "chaos[0].crash.nodes"), (6, "chaos[1]"), (6, "chaos[1].pause.nodes"), (9, "warm_up")]
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("count", "written"),
     [(MAX_STEPS + 1, f"{MAX_STEPS + 1:,} entries; {MAX_STEPS:,} are allowed"), (100_000, "are allowed")],
@@ -295,12 +298,14 @@ def test_seeds_that_count_beyond_what_a_table_holds_are_refused(tmp_path: Path) 
     assert [(one.line, one.path) for one in found] == [(9, "seed")]
 
 
+@pytest.mark.slow
 def test_of_a_file_with_50000_mistakes_the_first_thousand_are_told(tmp_path: Path) -> None:
     found = problems(tmp_path, file_with() + "".join(f"k{number}: 1\n" for number in range(50_000)))
     assert len(found) == MAX_PROBLEMS + 1
     assert "more than 1,000 mistakes" in found[0].message
 
 
+@pytest.mark.costly
 def test_no_message_is_longer_than_a_person_reads_or_holds_what_a_terminal_obeys(tmp_path: Path) -> None:
     long, sneaky = "k" * 900_000, '"a\\e[31mb"'
     for text in (f"? {long}\n: 1\n", f"{sneaky}: 1\n", f"check: [{sneaky}, {long}]\n"):

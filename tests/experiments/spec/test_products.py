@@ -91,6 +91,7 @@ def plan_written_in_any_way(values, fixed, folder, rng):
     return plan
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(20))
 @pytest.mark.parametrize(("product", "system"), SYSTEM_OF_PRODUCT.items())
 def test_a_file_has_the_plan_of_the_product_pasted_under_its_own_keys(tmp_path, product, system, seed):

@@ -78,6 +78,7 @@ def test_a_mix_reads_back(parts: list[int]) -> None:
     assert {name: quantities.share(text) for name, text in shares.items()} == mix
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.__name__)
 def test_the_written_default_of_every_setting_reads_back_to_the_default(kind: type[Settings]) -> None:
     """What documents, `explain` and the schema show may be copied into a file."""
@@ -113,6 +114,7 @@ def test_whatever_stands_there_is_read_or_refused_with_a_sentence(value: Any, re
     assert 0 < len(said) < 300
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("read", "text", "says"),
     [

@@ -51,6 +51,7 @@ def load(tmp_path):
     return load
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize(
     ("path", "value", "regions", "warning"),

@@ -151,6 +151,7 @@ def test_the_numbers_of_a_file_beside_the_experiment_travel_in_the_plan(tmp_path
     assert profile.source == "rtt.csv"
 
 
+@pytest.mark.costly
 def test_a_stored_run_needs_the_file_no_more(tmp_path: Path) -> None:
     written(tmp_path, ",a,b\na,40,10\nb,110,1\n")
     experiment(tmp_path, "{regions: {a: 2, b: 1}, latency: rtt.csv}")

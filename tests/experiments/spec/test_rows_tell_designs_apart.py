@@ -69,6 +69,7 @@ def amount(result, aspect):
     return len(harms) if aspect in GRAVE else total_severity(harms)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("pair", PAIRS, ids=lambda pair: pair.scenario)
 def test_the_row_shows_the_difference(pair, tmp_path):
     bad, good = results_of(pair, tmp_path)

@@ -48,6 +48,7 @@ def recorded(plan):
     return run.recording()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("servers", [3, 9, 30])
 def test_a_standard_title_says_who_was_hit(servers):
     plans = {title_at(row_title([plan]), plan.scenario.place): plan for plan in plans_of(servers=servers)}
@@ -103,6 +104,7 @@ def test_stored_runs_get_todays_titles():
         assert row_title([stored]) == row_title([stored, plans[name]]) == plans[name].scenario.title
 
 
+@pytest.mark.costly
 def test_released_titles_select_a_cell_and_resume_a_sweep(tmp_path):
     (tmp_path / "file.yaml").write_text(yaml.safe_dump(file_of(chaos=[CRASH]), sort_keys=False))
     store, scenarios = tmp_path / "runs", ("--scenario", "link-cut", "--scenario", "own")
@@ -124,7 +126,7 @@ def test_a_load_change_names_the_rates_of_the_phases_that_began(tmp_path):
     assert "\n3-5 s: load 20/s" in out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_deploy_that_the_end_cuts_off_says_so_and_its_remedy_works(tmp_path):
     ring = {"cluster": {"nodes": 9}, "system": {"dynamo": {"like": "cassandra"}}}
     file = file_of(services=None, scenarios=None, workload={"register": {"rate": "2/s"}}, **ring)

@@ -102,6 +102,7 @@ def bank(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.costly
 def test_a_workload_of_ones_own_runs_with_its_settings(bank):
     (run,) = splitbrain.run(written(bank, BANK), store=bank / "runs").runs
     history = run.recording().history

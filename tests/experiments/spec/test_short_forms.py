@@ -66,12 +66,14 @@ def plans(path, sets=None):
     return [replace(plan, params={}, matrix={}, scenario=None) for plan in unfold(load_spec(path, sets), fabric="sim")]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize(("key", "short", "long"), FORMS)
 def test_both_forms_give_the_same_plan(write, way, key, short, long):
     assert plans(write(WAYS[way](key, short))) == plans(write(WAYS[way](key, long)))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("key", "short", "long"), FORMS)
 def test_the_command_line_and_the_schema_take_short_forms(write, monkeypatch, key, short, long):
     monkeypatch.chdir(write(BASE).parent)

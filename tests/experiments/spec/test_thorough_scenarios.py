@@ -37,12 +37,14 @@ def assert_every_row_is_run_or_left_out(path):
         assert {one.name for one in (*scenarios, *scenarios[0].left_out)} >= set(ROWS)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
 def test_it_fits_every_built_in_experiment(path):
     assert_every_row_is_run_or_left_out(path)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("option", ["--force", "--actor", "--services", "--server", "--program", "--tests"])
 def test_it_fits_every_starter(option, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
@@ -51,6 +53,7 @@ def test_it_fits_every_starter(option, tmp_path, monkeypatch):
     assert_every_row_is_run_or_left_out(path)
 
 
+@pytest.mark.costly
 def test_it_keeps_the_common_runs_as_they_are():
     common, thorough = ({plan.scenario.selector: plan for plan in plans_of(name)} for name in BUILT_IN)
     assert all(
@@ -82,6 +85,7 @@ def test_all_workloads_spread_and_keep_the_rest_of_their_routing():
     assert [(one["choose"], one["failover"]) for one in routings] == [("spread", "region"), ("spread", "anywhere")]
 
 
+@pytest.mark.costly
 def test_spread_clients_are_measured_against_a_calm_run_with_spread_clients(tmp_path):
     """Most of them now ask a far server, which takes far longer than in the design's own calm run."""
     far = {"regions": {"us-east-1": 1, "eu-west-1": 1, "ap-southeast-1": 1}}

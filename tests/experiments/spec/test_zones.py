@@ -39,6 +39,8 @@ def test_a_name_with_its_own_round_trips_stays_a_region():
     assert zones_among(US[:2], profile) == {"us-east-1b": "us-east-1"}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("fault", ["region_cut", "region_outage"])
 @pytest.mark.parametrize(("target", "zones"), [(US[1], US[1:2]), ("us-east-1", US), ("leader", EU[1:])])
 def test_a_fault_hits_a_zone_or_all_zones_of_a_region(tmp_path, fault, target, zones):
@@ -47,6 +49,7 @@ def test_a_fault_hits_a_zone_or_all_zones_of_a_region(tmp_path, fault, target, z
     assert {run.topology.regions[node] for node in run.faults[0].nodes} == set(zones)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(6))
 def test_a_local_quorum_survives_the_loss_of_any_zone_without_leaving_its_region(tmp_path, seed):
     draw = Random(seed)
@@ -87,6 +90,7 @@ def document(regions, **keys):
     return {"name": "zones", "cluster": {"regions": regions}, "system": "raft"} | load | keys
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("target", ["eu-west-1", "not us-east-1", "hit by first", "n4..n5", EU])
 def test_a_cut_of_a_region_takes_its_clients_along_unless_it_names_zones(tmp_path, target):
     chaos = [{"name": "first", "at": "0s", "for": "1ms", "pause": "eu-west-1"}, {"at": "1s", "region_cut": target}]
@@ -94,6 +98,7 @@ def test_a_cut_of_a_region_takes_its_clients_along_unless_it_names_zones(tmp_pat
     assert run.faults[1].nodes == ((3, 4) if target == EU else (3, 4, *run.topology.clients))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("zones", "regions"), [(US, []), (US + EU[:1], ["us-east-1"])])
 def test_scenarios_try_each_zone_and_each_of_several_regions(tmp_path, zones, regions):
     down = {"places": "regions", "chaos": [{"at": "1s", "for": "1s", "region_outage": "$place"}]}

@@ -78,6 +78,7 @@ def test_sha256sum_verifies_all_files_but_those_that_change(last: Path) -> None:
     assert {path.name for path in last.iterdir()} - verified == {CHECKSUMS, "lock", "marks.json"}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [PLAN, SUMMARY, "verdicts.json", HISTORY, EVENTS, METRICS, CHECKSUMS])
 def test_every_flipped_bit_is_noticed_and_blamed_on_its_file(last: Path, name: str) -> None:
     for bit in Random(name).sample(range(8 * (last / name).stat().st_size), 20):
@@ -89,6 +90,7 @@ def test_every_flipped_bit_is_noticed_and_blamed_on_its_file(last: Path, name: s
     verify_record(open_run(last))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("name", "words"),
     [
@@ -119,6 +121,7 @@ def test_each_command_refuses_it(last: Path, tmp_path: Path, name: str, words: s
     assert not out.exists()
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [HISTORY, EVENTS, SUMMARY])
 @pytest.mark.parametrize("words", ["@last~1 @last", "@last~1 @last --markdown", "@last~1 @last --junit OUT", "--ok"])
 def test_no_gate_is_decided_on_a_damaged_run(last: Path, tmp_path: Path, name: str, words: str) -> None:
@@ -301,6 +304,7 @@ class TestReuse:
 
 
 class TestWithoutChecksums:
+    @pytest.mark.slow
     def test_a_flipped_bit_in_a_table_of_the_last_release_is_found_or_changes_nothing(self, tmp_path: Path) -> None:
         """Half of the bits are from the footer. DuckDB tells what has changed."""
         path = released("d2d33dd", "tally", tmp_path) / HISTORY

@@ -54,6 +54,7 @@ def cached(store):
     return {path: path.stat().st_size for path in store.glob(f"{CACHE}/*/*")}
 
 
+@pytest.mark.costly
 def test_after_a_table_no_command_finds_its_harms_or_tests_it_again(original, store):
     """The second table has copies of the runs, with other ids, in a copy of the store."""
     commands = [("run", original / "small.yaml"), ("show", "@last-group"), ("compare",), ("report", "@last-group")]
@@ -73,6 +74,7 @@ def changed(data):
     return data.replace(b'"seed": 1', b'"seed": 2') if b'"seed": 1' in data else data + b" "
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", [*READ, *NEW, "metrics.parquet", "checksums.sha256"])
 def test_each_file_of_each_run_is_in_the_key(store, name):
     folders = [run.path for run in find_runs(store, "table")]
@@ -111,6 +113,7 @@ def with_last_run(sides, change):
     return [first, Runs(name, [*runs[:-1], change(runs[-1])])]
 
 
+@pytest.mark.slow
 def test_each_side_and_option_of_a_comparison_is_in_the_key(store):
     sides = by_design(find_runs(store, "table"))
     changes = [
@@ -133,6 +136,7 @@ def test_each_side_and_option_of_a_comparison_is_in_the_key(store):
             assert reads.call_count == len(selections) + len(options)
 
 
+@pytest.mark.costly
 def test_a_run_with_loaded_classes_is_not_cached_but_one_with_their_description_is(tmp_path):
     write(tmp_path, OWN_CLASS, "own.py")
     file, store = write(tmp_path, TABLE.replace("system: raft", "system: {use: own.py:Own}")), tmp_path / "runs"
@@ -184,6 +188,7 @@ def test_a_folder_that_is_no_store_gets_no_cache_and_no_index(store, tmp_path):
     assert sorted(downloads.iterdir()) == copies
 
 
+@pytest.mark.costly
 def test_a_link_directs_no_write_and_no_removal(store, tmp_path):
     elsewhere = (store / CACHE).rename(tmp_path / "elsewhere")
     (store / CACHE).symlink_to(elsewhere)
@@ -193,6 +198,7 @@ def test_a_link_directs_no_write_and_no_removal(store, tmp_path):
     assert sorted(elsewhere.rglob("*")) == before
 
 
+@pytest.mark.costly
 def test_rm_counts_and_removes_the_results_of_a_run_with_its_last_copy(original, store):
     splitbrain("run", original / "small.yaml", store=store)
     before = cached(store)
@@ -230,6 +236,7 @@ def test_gc_says_so_if_it_cannot_remove_a_cached_file(store):
     assert "a1 can't be removed: Permission denied" in said.out
 
 
+@pytest.mark.slow
 def test_commands_that_fill_the_cache_at_once_agree(store):
     expected = splitbrain("compare", "--json", store=store).document
     shutil.rmtree(store / CACHE)

@@ -31,6 +31,7 @@ def test_a_run_whose_record_finds_no_room_is_cut_off(tmp_path: Path, monkeypatch
     assert [run["state"] for run in splitbrain("list", "--json", store=tmp_path).document["runs"]] == ["cut off"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("error", [MemoryError, duckdb.OutOfMemoryException])
 def test_a_run_that_finds_no_memory_ends_in_a_line_and_can_be_judged_later(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, error: type[Exception]
@@ -87,6 +88,7 @@ def test_a_table_that_finds_no_room_is_a_write_that_failed_like_any_other() -> N
     assert raised.value.errno == errno.ENOSPC
 
 
+@pytest.mark.costly
 def test_a_run_that_finds_no_memory_before_it_has_a_record_does_not_advise_to_check_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -92,6 +92,7 @@ CHANGES: dict[str, Callable[[Path, Path], object]] = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("change", CHANGES)
 def test_whatever_happens_the_index_says_what_the_folders_say(store: Path, tmp_path: Path, change: str) -> None:
     before = seen(store)
@@ -168,6 +169,7 @@ print("done")
 """
 
 
+@pytest.mark.costly
 def test_processes_that_list_and_tag_one_store_at_once_lose_nothing(tmp_path: Path) -> None:
     for number in range(40):
         make_run(tmp_path, number)
@@ -180,6 +182,7 @@ def test_processes_that_list_and_tag_one_store_at_once_lose_nothing(tmp_path: Pa
     assert [path.name for path in tmp_path.iterdir() if path.name.startswith(".")] == [INDEX]
 
 
+@pytest.mark.costly
 def test_a_store_brought_from_another_machine_works(store: Path, tmp_path: Path) -> None:
     """Neither the index nor a summary's own path is relied on."""
     there = tmp_path / "elsewhere" / "runs"

@@ -44,6 +44,7 @@ def take(tmp_path):
     return lambda: snapshot_of([tmp_path], [], tmp_path / "store")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("edit", EDITS)
 @pytest.mark.parametrize("name", ["a", DEEP])
 @pytest.mark.parametrize("limits", [{}, {"MOST_LISTED": 0}, {"MOST_LISTED": 3}, {"MOST_HASHED_BYTES": 0}], ids=str)

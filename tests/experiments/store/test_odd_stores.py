@@ -41,6 +41,7 @@ def answered(said: Said) -> Said:
     return said
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", ["node=3", "run=1/kind=x", "a*", "a?", "[ab]", "it's [x]*?"])
 @pytest.mark.sampled(every=4)
 def test_a_store_may_have_any_name_and_stands_beside_any_other(made: Path, tmp_path: Path, name: str) -> None:

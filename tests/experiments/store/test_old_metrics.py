@@ -72,6 +72,7 @@ READERS = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("read", READERS.values(), ids=READERS)
 def test_each_reader_has_the_corrected_value_and_measures_once(read, store, measured):
     assert [read(store), read(store)] == [FAILED, FAILED]
@@ -83,6 +84,7 @@ def test_a_condition_has_the_corrected_and_the_new_metrics(condition, store):
     assert [row["run"] for row in listed(store, "--where", condition)] == [RAFT]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("words", "expected"),
     [

@@ -9,6 +9,8 @@ from support.command import splitbrain as called
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 SHOP = """
 from prices import PRICE
 from splitbrain.actors.service import Service
@@ -39,6 +41,7 @@ def python(program, folder):
     subprocess.run([sys.executable, "-c", program], cwd=folder, check=True)
 
 
+@pytest.mark.slow
 def test_a_run_opens_and_runs_again_without_the_users_files(tmp_path):
     (tmp_path / "shop.py").write_text(SHOP)
     (tmp_path / "prices.py").write_text("PRICE = 5")
@@ -116,6 +119,7 @@ def gone(tmp_path_factory):
     return run
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("words", ["replay plan.json", "why plan.json", "run experiment.yaml", "check . --trust"])
 def test_a_command_names_and_uses_the_copies_in_a_runs_folder(gone, words, tmp_path):
     name, file, *options = words.split()
@@ -128,6 +132,7 @@ def test_a_command_names_and_uses_the_copies_in_a_runs_folder(gone, words, tmp_p
     ]
 
 
+@pytest.mark.slow
 def test_a_repetition_from_copies_is_the_same_run_and_keeps_copies_too(gone, tmp_path):
     digest = splitbrain.load_run(gone).stored.summary.digest
     command("run", gone / "plan.json", "--twice", store=tmp_path)

@@ -27,6 +27,7 @@ def by_duckdb(path: Path) -> None:
         tables.write_rows_of(path, connection, "SELECT range AS number, 't' || range AS text FROM range(?)", 50)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("write", [by_arro3, by_duckdb])
 def test_a_flipped_bit_breaks_the_seal_or_only_hides_it(tmp_path, monkeypatch, write):
     monkeypatch.setattr(parquet_seal, "BLOCK_BYTES", 256)
@@ -85,6 +86,7 @@ texts = st.text(st.characters(exclude_categories=["Cs"])) | st.sampled_from(["",
 rows = st.tuples(st.none() | st.integers(-(2**63), 2**63 - 1), st.none() | texts, st.none() | st.floats(0, 1e9))
 
 
+@pytest.mark.costly
 @settings(max_examples=30, deadline=None)
 @given(st.lists(rows, min_size=1, max_size=5), st.sampled_from(["zstd", "gzip"]), st.just(1))
 @example([(1, "a", 0.1), (None, "b'", None), (3, None, 1 / 3)], "gzip", 1_500)  # three row groups

@@ -40,6 +40,7 @@ def write(path: Path, parts: list[list[tuple]], **without: object) -> None:
         file.end(**without)
 
 
+@pytest.mark.costly
 @settings(max_examples=60, deadline=None)
 @given(groups())
 def test_duckdb_reads_what_was_written(parts):
@@ -53,6 +54,7 @@ def test_duckdb_reads_what_was_written(parts):
         assert list(Path(name).iterdir()) == [path]
 
 
+@pytest.mark.costly
 @settings(max_examples=60, deadline=None)
 @given(groups())
 def test_each_column_of_each_row_group_has_its_count_of_nulls(parts):
@@ -97,6 +99,7 @@ def test_a_column_can_be_left_out_in_the_end(tmp_path):
     assert duckdb.sql(f"SELECT * FROM '{tmp_path / 'x.parquet'}'").fetchall() == [(True, 2, 3.0)]
 
 
+@pytest.mark.costly
 @settings(deadline=None)
 @given(
     st.lists(
@@ -160,6 +163,7 @@ operations = st.tuples(
 )
 
 
+@pytest.mark.costly
 @settings(max_examples=60, deadline=None)
 @given(st.lists(operations, max_size=250))
 @example([(0, "eu", "read", "ok", True, return_ns) for return_ns in range(200)])

@@ -27,6 +27,8 @@ from splitbrain.experiments.results.opening import open_run
 from splitbrain.experiments.results.store import user_classes
 from splitbrain.experiments.run.execute import execute
 
+pytestmark = pytest.mark.costly
+
 OWN = Path(__file__).with_name("own")
 COMMANDS = (
     "show RUN --json",

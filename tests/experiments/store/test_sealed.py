@@ -33,6 +33,7 @@ def record(folder, document, *, watched):
     return result.digest, recording, verdicts, rows
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("level", ["events", "messages"])
 def test_a_recorder_records_what_the_journals_say(tmp_path, level):
     document = DOCUMENT | {"record": level}
@@ -41,6 +42,7 @@ def test_a_recorder_records_what_the_journals_say(tmp_path, level):
     assert seen[2]["raft-safety"].checked > 0
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fails", [Recorder, tables.EventParts])
 def test_a_recorder_that_fails_ends_no_run_and_reads_the_journals(tmp_path, monkeypatch, fails):
     whole = record(tmp_path / "whole", DOCUMENT, watched=False)

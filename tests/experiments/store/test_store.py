@@ -118,6 +118,7 @@ def test_the_summary_ends_a_run(tmp_path, ending, state):
         assert open_run(run.path).state == state
 
 
+@pytest.mark.costly
 def test_a_killed_driver_leaves_a_folder_that_is_cut_off_and_can_be_read(tmp_path):
     code = KILLED.format(tests=[str(Path(__file__).parent), str(ROOT / "tests")], store=str(tmp_path))
     child = subprocess.Popen([sys.executable, "-c", code], cwd=ROOT, stdout=subprocess.PIPE, text=True)
@@ -244,6 +245,7 @@ def test_tables_that_are_no_parquet_are_an_error_that_names_the_folder(tmp_path)
         load_recording(run.path)
 
 
+@pytest.mark.costly
 def test_a_run_with_more_events_than_are_held_is_opened_as_it_was_sealed(tmp_path, monkeypatch):
     monkeypatch.setattr(many_events, "MANY", 300)
     monkeypatch.setattr(many_events, "MANY_OF_A_KIND", 100)
@@ -263,6 +265,7 @@ def test_a_run_with_more_events_than_are_held_is_opened_as_it_was_sealed(tmp_pat
         assert getattr(opened, name) == getattr(sealed, name)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("of_a_kind", [100, 100_000])
 def test_a_large_journal_with_few_events_is_held_all_the_same(tmp_path, monkeypatch, of_a_kind):
     with create(tmp_path, PLAN, group="g1") as run:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import duckdb
 import msgspec
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -66,6 +67,7 @@ operations = st.builds(
 )
 
 
+@pytest.mark.costly
 @settings(max_examples=20, deadline=None)
 @given(
     st.lists(operations, max_size=20),
@@ -86,6 +88,7 @@ def test_a_value_keeps_its_type_and_not_only_its_size(value):
     assert repr(back) == repr(value)
 
 
+@pytest.mark.costly
 @given(st.lists(values | st.text()))
 def test_many_values_at_once_are_the_same_text(several):
     """Line breaks in texts included, which part the lines that values are written as."""

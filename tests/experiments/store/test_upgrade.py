@@ -28,6 +28,8 @@ def contents(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_run_opens_in_todays_format_and_its_files_stay_as_they_were(release, tmp_path):
     store = tmp_path / "runs"

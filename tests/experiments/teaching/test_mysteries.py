@@ -16,7 +16,8 @@ def swarm(system):
     return swarm_of(CATALOG / HUNTED[system])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=250)
 @pytest.mark.parametrize(("system", "mutant"), [(system, mutant) for system in HUNTED for mutant in huntable(system)])
-@pytest.mark.sampled(every=16)
 def test_a_hunt_takes_the_mutants_of_its_system(system, mutant):
     assert target_in(swarm(system), mutant).mutant == mutant

@@ -18,6 +18,8 @@ from splitbrain.experiments.tools.testing.hunts import Counterexamples
 from splitbrain.experiments.tools.testing.renames import new_names, with_names
 from splitbrain.experiments.tools.testing.saved import Saved, hunted_in
 
+pytestmark = pytest.mark.costly
+
 CODE = """
 from splitbrain.nodes import MS, Failed, Service
 
@@ -123,6 +125,7 @@ def test_a_call_in_the_background_shifts_no_step():
     assert (trial.violated, trial.unfollowed) == ({"invariants"}, None)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("document", [by_function, by_type])
 @pytest.mark.parametrize("change", [ANOTHER_CALL, ("charge", "debit"), ("pass", "await self.sleep(MS)")])
 def test_a_bug_that_outlives_a_change_is_found_again(document, change):

@@ -13,6 +13,8 @@ from splitbrain.experiments.tools.testing.fixture import _folder_name
 from splitbrain.experiments.tools.testing.saved import Saved, carried_over
 from splitbrain.experiments.tools.testing.settings import settings_of
 
+pytestmark = pytest.mark.costly
+
 DESIGN = """
 from splitbrain.nodes import Service, ServiceSettings
 
@@ -167,7 +169,7 @@ def test_a_counterexample_follows_the_experiment(project):
         renamed.close()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_damaged_counterexample_is_named_and_kept(project):
     damaged = project / "tests/counterexamples/test_it/test_it/count-0.yaml"
     damaged.parent.mkdir(parents=True)
@@ -178,7 +180,7 @@ def test_a_damaged_counterexample_is_named_and_kept(project):
     assert len(list(damaged.parent.iterdir())) == 2
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_handler_that_raises_is_a_counterexample_too(project):
     (project / "design.py").write_text(DESIGN.replace("self.node.save(used=True)", "1 / 0"))
     for _ in ("found", "saved"):
@@ -200,6 +202,7 @@ def test_a_hunt_fails_if_one_of_its_checks_is_never_decided(project):
     assert text.endswith("1 had an unknown result; in the first, mine: no refunds")
 
 
+@pytest.mark.slow
 def test_a_finding_of_the_command_replays_from_its_own_folder_after_set(project, monkeypatch):
     use = "services.counter.use=my project/design.py:Other"
     said = command("hunt", project / "count.yaml", "--set", use, "--until-found", "--shrink=0", "--jobs=1", "--json")

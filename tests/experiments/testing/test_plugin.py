@@ -37,6 +37,7 @@ def run_pytest(folder, *args):
     return subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
 
 
+@pytest.mark.costly
 def test_it_imports_nothing_where_it_is_unused(tmp_path):
     (tmp_path / "conftest.py").write_text(
         "import pytest\npytest.register_assert_rewrite('splitbrain')"
@@ -47,6 +48,7 @@ def test_it_imports_nothing_where_it_is_unused(tmp_path):
     assert "2 passed in" in done.stdout, done.stdout
 
 
+@pytest.mark.costly
 def test_a_pass_says_what_it_left_untested(tmp_path):
     (tmp_path / "small.yaml").write_text(SMALL)
     (tmp_path / "test_mix.py").write_text(
@@ -60,6 +62,7 @@ def test_a_pass_says_what_it_left_untested(tmp_path):
     assert "crash was not tested (never seen: term > 99)" in out, out
 
 
+@pytest.mark.slow
 def test_failures_read_like_those_of_pytest(tmp_path):
     assert splitbrain("new", tmp_path, "--tests").code == 0
     (tmp_path / "test_mistakes.py").write_text(MISTAKES)
@@ -74,7 +77,7 @@ def test_failures_read_like_those_of_pytest(tmp_path):
     assert "no order is charged twice" in (tmp_path / re.search(r"report: +(\S+)", out)[1]).read_text()
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_under_xdist_two_hunts_of_one_file_keep_their_own_counterexamples(tmp_path):
     assert splitbrain("new", tmp_path, "--tests").code == 0
     options = ("-p", "xdist", "-n2", "-o", "splitbrain_hunt_files=payments*.yaml")
@@ -85,7 +88,7 @@ def test_under_xdist_two_hunts_of_one_file_keep_their_own_counterexamples(tmp_pa
     assert "Found in run" not in out
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_wrong_option_is_a_usage_error(tmp_path):
     done = run_pytest(tmp_path, "--splitbrain-runs=many")
     assert done.returncode == pytest.ExitCode.USAGE_ERROR

@@ -40,7 +40,7 @@ def availability(folder, *words):
     return run["metrics"]["availability"]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_late_return_from_a_small_surge_does_not_hide_the_collapse_after_a_large_one(tmp_path):
     """The queue drains at 4 requests/s, unless it is so long that the patient clients retry: then it grows."""
     hasty, patient = calls(8, "timeout: 1s"), calls(8, "timeout: 3s, retry: {attempts: 3, after: 2900ms}")
@@ -53,7 +53,7 @@ def test_a_late_return_from_a_small_surge_does_not_hide_the_collapse_after_a_lar
     assert availability(tmp_path, "run", path, "--set", f"chaos.0.for={case['tips_at']}") == 0
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_collapse_that_begins_after_the_end_of_the_files_run_is_found(tmp_path):
     """With retries 22 requests/s arrive, so the wait grows by 0.1 s a second, and reaches the timeout only late."""
     workload = calls(11, "timeout: 10s, retry: {attempts: 2, after: 1s}")
@@ -66,7 +66,7 @@ def test_a_collapse_that_begins_after_the_end_of_the_files_run_is_found(tmp_path
     assert not case["is_late"]
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_queue_that_drains_slowly_is_not_taken_for_a_tipping_point(tmp_path, monkeypatch):
     """With retries 16 requests/s arrive, so it always drains: about 500 requests at 4 a second."""
     workload = calls(8, "timeout: 1s, retry: {attempts: 2, after: 900ms}")
@@ -79,6 +79,7 @@ def test_a_queue_that_drains_slowly_is_not_taken_for_a_tipping_point(tmp_path, m
     assert case["is_rising"], "where so long a run is too large, the doubt is reported"
 
 
+@pytest.mark.slow
 def test_a_service_that_goes_down_by_itself_later_has_no_tipping_point(tmp_path):
     phases = "phases: [{for: 8s, rate: 5/s}, {for: 1s, rate: 40/s}]"
     workload = calls(5, "timeout: 1s").replace("rate: 5/s", phases)
@@ -86,6 +87,7 @@ def test_a_service_that_goes_down_by_itself_later_has_no_tipping_point(tmp_path)
     assert case["is_down"]
 
 
+@pytest.mark.slow
 def test_the_command_that_is_offered_repeats_the_run_that_did_not_come_back(tmp_path):
     """With the user's `--set`, and without the matrix."""
     workload = calls(12, "timeout: 2s, retry: {attempts: 1, after: 1500ms}")
@@ -97,7 +99,7 @@ def test_the_command_that_is_offered_repeats_the_run_that_did_not_come_back(tmp_
     assert availability(tmp_path, *shlex.split(look)[2:]) == 0
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_the_command_that_is_offered_ignores_stop_when_as_the_search_does(tmp_path):
     workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
     head, chaos = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8).split("chaos: ")
@@ -107,6 +109,7 @@ def test_the_command_that_is_offered_ignores_stop_when_as_the_search_does(tmp_pa
     assert availability(tmp_path, *shlex.split(look)[2:]) == 0
 
 
+@pytest.mark.costly
 def test_late_answers_are_no_recovery(tmp_path):
     """The surge leaves over 100 requests in the queue, which drains at 1 a second. No client gives up."""
     text = SHOP.format(workload=f"{{calls: {calls(19, 'timeout: 9s')}}}", duration_s=40, factor=4)
@@ -147,7 +150,7 @@ def test_a_large_workload_does_not_hide_a_small_one_that_gets_no_answers():
     assert has_recovered(calm | {"small": WorkloadCounts(100, 85, True)}, calm), "within chance"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_setting_wins_over_the_variant_also_in_the_follow_up_run(tmp_path):
     workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
     text = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8)

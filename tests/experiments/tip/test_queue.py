@@ -35,8 +35,8 @@ def found(folder, rate, attempts, seeds=1):
     return tips_at and float(tips_at.rstrip("ms")) / (1000 if tips_at.endswith("ms") else 1), case["is_late"]
 
 
-@pytest.mark.parametrize("rate", [120, pytest.param(150, marks=pytest.mark.long)])
-@pytest.mark.long
+@pytest.mark.parametrize("rate", [120, pytest.param(150, marks=pytest.mark.slow)])
+@pytest.mark.slow
 def test_with_two_attempts_there_is_no_return_once_requests_wait_for_longer_than_clients(tmp_path, rate):
     """Between the surge that lets the first one wait so long, and the one whose repetitions never let the line end."""
     after_s = 0.5
@@ -47,7 +47,7 @@ def test_with_two_attempts_there_is_no_return_once_requests_wait_for_longer_than
     assert 0.8 * least_s <= tips_at_s <= 1.2 * most_s, "give or take a fifth, for operations come at random"
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_without_repetitions_the_line_always_ends_at_the_rate_that_capacity_leaves(tmp_path):
     """It is late if the line is longer than the margin for late answers, up to 90% of the last 4.5 s of the run."""
     rate, margin_s, rest_s = 120, 1.0, 9.0
@@ -59,8 +59,8 @@ def test_without_repetitions_the_line_always_ends_at_the_rate_that_capacity_leav
     assert 0.85 * most_s <= tips_at_s <= 1.15 * most_s
 
 
-@pytest.mark.parametrize(("attempts", "returns"), [pytest.param(3, True, marks=pytest.mark.long), (5, False)])
-@pytest.mark.long
+@pytest.mark.parametrize(("attempts", "returns"), [pytest.param(3, True, marks=pytest.mark.slow), (5, False)])
+@pytest.mark.slow
 def test_there_is_a_point_of_no_return_only_if_all_attempts_together_are_too_many(tmp_path, attempts, returns):
     """At 60 operations a second three attempts make 180 requests, and five make 300."""
     text = QUEUE.replace("RATE", "60").replace("ATTEMPTS", f"{attempts}, backoff: 1.0").replace("500ms", "300ms")
@@ -69,7 +69,7 @@ def test_there_is_a_point_of_no_return_only_if_all_attempts_together_are_too_man
     assert (case["tips_at"] is None or case["is_late"]) == returns
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_fifth_of_the_runs_finds_what_a_look_at_every_size_finds(tmp_path):
     """Two seeds, 72 sizes a tenth apart: no seed's tipping point is off by more than one size."""
     text = QUEUE.replace("RATE", "120").replace("ATTEMPTS", "2").replace("duration: 13s", "duration: 12s")

@@ -1,5 +1,6 @@
 """Searches for the first size that tips, against a look at every size."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -59,6 +60,7 @@ def test_a_second_look_changes_nothing_where_larger_sizes_are_worse(place, share
     assert len(asked) <= 2
 
 
+@pytest.mark.costly
 @given(st.lists(st.booleans(), min_size=1, max_size=60), st.floats(0, 1, exclude_max=True))
 def test_in_any_order_the_place_found_tips_and_the_one_below_does_not(tips, share):
     found, _ = carried_out(first_that_tips(len(tips)), tips)

@@ -55,6 +55,7 @@ def downtime_ms(history, end_ms):
     return table.downtime_ms(table.groups())
 
 
+@pytest.mark.costly
 @given(st.lists(st.integers(0, END_MS - 1), min_size=3, max_size=3, unique=True))
 def test_one_failure_in_a_sparse_group_is_not_a_third_of_the_run(times_ms):
     sparse = [request(due_ms, fails=due_ms == times_ms[0], node=4) for due_ms in times_ms]
@@ -63,6 +64,7 @@ def test_one_failure_in_a_sparse_group_is_not_a_third_of_the_run(times_ms):
     assert not table.downtime_ms(table.groups(NEAR))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("rate", [0.05, 0.1, 1])
 def test_an_outage_has_its_length_on_average_at_any_rate(rate):
     def measured_ms(rng):
@@ -86,6 +88,7 @@ def test_refusals_that_come_in_clumps_count_as_their_share(rate):
     assert downtime_ms(history, end_ms) == pytest.approx(share * end_ms, rel=0.05)
 
 
+@pytest.mark.costly
 def test_a_quiet_tail_changes_nothing():
     for rng in map(random.Random, range(20)):
         places = [(due_ms, rng.choice([3, 4, 4, 4]), rng.choice("ab")) for due_ms in at_random(rng, 20, 30_000)]
@@ -108,6 +111,7 @@ def test_a_sparse_region_that_is_cut_off_is_not_pooled_away():
     assert downtime(steady() + steady(range(5_000, 9_000), 1_000, node=4)) == (4_000, False)
 
 
+@pytest.mark.costly
 def test_groups_that_fail_alike_are_rarely_set_apart():
     def is_split(rng):
         history = [
@@ -133,6 +137,7 @@ def test_downtime_that_lasts_to_the_end_is_a_lower_bound(down_ms, expected):
     assert downtime(steady(down_ms)) == expected
 
 
+@pytest.mark.costly
 @given(st.sets(st.integers(1, 30)), st.sampled_from([50, 125, 250]))
 @example({17, 18, 19}, 125)
 def test_a_strip_that_ends_with_recovery_has_no_lower_bound(from_end, every_ms):

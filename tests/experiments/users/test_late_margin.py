@@ -35,6 +35,7 @@ def test_a_margin_is_a_time_above_0(margin, tmp_path):
     assert (said.code, "late_margin" in said.err) == (2, True)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("field", "value", "test"),
     [

@@ -18,6 +18,7 @@ def run_of(history):
     return made.recording(history, duration_ns=20_000 * MS, end_ns=22_000 * MS, warm_up_ns=1_000 * MS, faults=faults)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("error", "refused_ms", "downtime_ms"),
     [

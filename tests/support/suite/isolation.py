@@ -13,7 +13,6 @@ import time
 from contextlib import contextmanager, suppress
 
 import pytest
-from support.suite.deadline import has_passed
 from support.waiting import LOOK_EVERY_S
 
 from splitbrain.cluster import user_class, user_imports, user_modules
@@ -88,8 +87,8 @@ def _isolated_file(request):
     before, failures = open_resources(), request.session.testsfailed
     with restored_process():
         yield
-    if request.session.testsfailed > failures or _interrupted.is_set() or has_passed(request.config):
-        return  # the traceback of a failed or stopped test holds what that has opened
+    if request.session.testsfailed > failures or _interrupted.is_set():
+        return  # the traceback of a failed or interrupted test holds what that has opened
     if any(RAY_LOG in resource for resource in open_resources()):
         return  # Ray opens connections at any time, and keeps some after its shutdown
     if sys.platform == "linux" and (left := left_open(before)):  # elsewhere a descriptor does not name its file

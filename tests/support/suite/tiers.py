@@ -1,69 +1,41 @@
-"""A pytest plugin that marks the tests.
+"""A pytest plugin that derives marks from those in a test's file, so that `-m` can select the tiers.
 
-It marks as `costly` what `make test` leaves out, as `long` the other cases of a `sampled` test, and as `core` the
-tests of the core that are not long.
+A test on Ray is `costly`. Of a test that is `sampled(every=N)`, every Nth case keeps its tier, and the others move to
+the next: from no mark to `costly`, from there to `slow`, and from `slow` to those that only a search runs.
 """
 
-import math
 from collections import defaultdict
 
 import pytest
-from support.suite.core import is_core
-from support.suite.costs import read_costs, row_of
-
-CASE_S = 0.15  # the most that one case may cost in `make test`
-TEST_S = 0.3  # and all cases of one test together
-
-
-def pytest_ignore_collect(collection_path, config):
-    """Spare `-m core` the import of all other files."""
-    if config.option.markexpr in ("core", "core and not ray") and collection_path.match("test_*.py"):
-        return None if is_core(collection_path) else True
-    return None
+from support.search import IS_SEARCH
 
 
 @pytest.hookimpl(wrapper=True)
 def pytest_make_collect_report():
-    """Take the samples while all cases are at hand, so that a case is also long if a command names it alone."""
+    """Take the samples while all cases are at hand, so that a case has the same tier if a command names it alone."""
     report = yield
-    items = [node for node in report.result if isinstance(node, pytest.Item)]
-    for cases in _usual_cases(items).values():
-        if sampled := cases[0].get_closest_marker("sampled"):
-            _mark_all_but(cases, cases[:: sampled.kwargs["every"]], pytest.mark.long)
+    cases = [node for node in report.result if isinstance(node, pytest.Item)]
+    for case in cases:
+        if _has(case, "ray"):
+            case.add_marker("costly")
+    for case in _outside_samples(cases):
+        if not _has(case, "slow"):
+            case.add_marker("slow" if _has(case, "costly") else "costly")
+        elif not IS_SEARCH:
+            report.result.remove(case)
     return report
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_collection_modifyitems(config, items):
-    """Add the marks before `-m` reads them or tests are shuffled."""
-    costs_s = read_costs(config.rootpath)
-    for row, cases in _usual_cases(items).items():
-        _mark_all_but(cases, _affordable(cases, costs_s.get(row, 0)), pytest.mark.costly)
-    _mark_all_but([item for item in items if item.get_closest_marker("ray")], [], pytest.mark.costly)
-    core_files = {file for file in {item.path for item in items} if is_core(file)}
-    for item in items:
-        if item.path in core_files and not item.get_closest_marker("long"):
-            item.add_marker(pytest.mark.core)
-    yield
-
-
-def _usual_cases(items):
-    """Row -> its cases, for those that are neither long nor on Ray."""
-    by_row = defaultdict(list)
-    for item in items:
-        if not item.get_closest_marker("long") and not item.get_closest_marker("ray"):
-            by_row[row_of(item)].append(item)
-    return by_row
-
-
-def _mark_all_but(cases, kept, mark):
+def _outside_samples(cases):
+    """A test has one sample for each tier and fabric that it has cases in."""
+    groups = defaultdict(list)
     for case in cases:
-        if case not in kept and not case.get_closest_marker("smoke"):
-            case.add_marker(mark)
+        if _has(case, "sampled"):
+            groups[case.originalname, _has(case, "slow"), _has(case, "ray")].append(case)
+    for group in groups.values():
+        every = group[0].get_closest_marker("sampled").kwargs["every"]
+        yield from (case for index, case in enumerate(group) if index % every)
 
 
-def _affordable(cases, case_s):
-    """As many evenly spaced cases of a test as `make test` has time for."""
-    if case_s > CASE_S:
-        return []
-    return cases[:: max(1, math.ceil(len(cases) * case_s / TEST_S))]
+def _has(case, mark):
+    return case.get_closest_marker(mark) is not None

@@ -54,6 +54,7 @@ RIGHT = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("document", RIGHT.values(), ids=RIGHT)
 @pytest.mark.sampled(every=4)
 def test_all_is_whole_after_a_crash_at_any_write(document: dict[str, Any], tmp_path: Path) -> None:
@@ -72,7 +73,7 @@ WRONG = {
 }
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("document", WRONG.values(), ids=WRONG)
 def test_the_same_crashes_show_who_is_wrong(document: dict[str, Any], tmp_path: Path) -> None:
     assert crashed(document, tmp_path).valid is False

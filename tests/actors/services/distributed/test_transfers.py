@@ -21,6 +21,7 @@ from splitbrain.experiments.measure.recording import of_kinds
 BOTH = pytest.mark.parametrize("coordinator", [TwoPhaseCommit, Saga], ids=lambda kind: kind.__name__)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("servers", "places"), [(1, 2), (1, 3), (3, 2)])
 @BOTH
 @settings(max_examples=8)
@@ -59,7 +60,7 @@ def held_ms(servers: int) -> float:
     return float(METRICS["blocked_max_ms"].measure(Sample(run.recording, run.recording.history)) or 0)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_participants_are_blocked_while_a_lone_coordinator_is_gone_and_not_with_a_group() -> None:
     assert held_ms(servers=1) >= 900
     assert held_ms(servers=3) <= 700

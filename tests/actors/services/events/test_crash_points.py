@@ -35,6 +35,7 @@ def crashed(store: Path, servers: int = 1, **balances: Any) -> Any:
     return points
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("servers", [1, 3])
 @pytest.mark.sampled(every=2)
 def test_all_answers_fit_after_a_crash_at_any_write(servers: int, tmp_path: Path) -> None:
@@ -43,6 +44,7 @@ def test_all_answers_fit_after_a_crash_at_any_write(servers: int, tmp_path: Path
     assert verdict.checked > 30
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("mutant", ["position-first", "position-late"])
 @pytest.mark.sampled(every=2)
 def test_the_same_crashes_show_a_read_model_that_skips_or_repeats(mutant: str, tmp_path: Path) -> None:

@@ -32,6 +32,7 @@ def too_low(run):
     return [count - read.result for count, read in zip(before, reads, strict=True) if count > read.result]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("cure", CURES)
 def test_no_like_is_lost_or_counted_twice(cure):
     run = liked(cure)

@@ -21,6 +21,7 @@ def attend(group: Group, member: str, holds: dict[str, dict[int, int]], *, eager
     holds[member] = kept if kept != holds.get(member, {}) else given
 
 
+@pytest.mark.costly
 @settings(max_examples=150)
 @given(STEPS, st.integers(1, 7), st.booleans())
 def test_each_partition_has_one_reader_and_in_the_end_all_have_equal_shares(steps, partitions, eager) -> None:

@@ -10,6 +10,7 @@ from splitbrain.actors.services.log.consumer import NO_OFFSET, Consumer, GroupSe
 from splitbrain.experiments.run.trial import try_document
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("reset", "broker", "is_lost"),
     [

@@ -6,6 +6,8 @@ import pytest
 
 from splitbrain.experiments.run.trial import try_document
 
+pytestmark = pytest.mark.costly
+
 
 def document(**broker: Any) -> dict[str, Any]:
     return {
@@ -24,6 +26,7 @@ def document(**broker: Any) -> dict[str, Any]:
     }
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("seed", [1, 2])
 def test_transactions_hold_together_through_a_rolling_restart(seed: int) -> None:
     trial = try_document(document(), seed)

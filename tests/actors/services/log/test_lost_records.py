@@ -6,6 +6,8 @@ import pytest
 
 import splitbrain
 
+pytestmark = pytest.mark.costly
+
 
 def verdicts_of(store: Any, broker: dict[str, Any], chaos: list[Any], **keeper: Any) -> dict[str, Any]:
     """Messages for 3 s through one partition."""

@@ -36,6 +36,7 @@ def grown(steps: list[tuple[int, int]], first_epoch: int) -> list[tuple[int, int
     return epochs
 
 
+@pytest.mark.costly
 @settings(max_examples=200)
 @given(BATCHES, BATCHES, BATCHES)
 def test_a_follower_is_cut_back_to_what_it_shares_with_its_leader_and_no_further(shared, own, other) -> None:

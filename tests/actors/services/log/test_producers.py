@@ -5,6 +5,7 @@ import pytest
 from splitbrain.experiments.run.trial import try_document
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("acks", "expected"),
     [

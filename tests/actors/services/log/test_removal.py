@@ -79,6 +79,7 @@ def state(seen: dict[int, tuple]) -> dict[str, int]:
     return {key: value for key, value in held.items() if value is not None}
 
 
+@pytest.mark.costly
 @settings(max_examples=150)
 @given(SEEDS)
 def test_replicas_hold_the_last_value_of_each_key_however_late_they_fetch(seed: int) -> None:
@@ -131,6 +132,7 @@ class Replica:
             assert self.log.written == self.whole.written
 
 
+@pytest.mark.costly
 @settings(max_examples=150)
 @given(SEEDS)
 def test_a_compacted_log_outlives_its_leaders(seed: int) -> None:
@@ -163,6 +165,7 @@ def test_a_compacted_log_outlives_its_leaders(seed: int) -> None:
         replica.check()
 
 
+@pytest.mark.costly
 @settings(max_examples=100)
 @given(SEEDS)
 def test_what_is_young_or_has_little_behind_it_stays(seed: int) -> None:
@@ -231,6 +234,7 @@ def test_what_is_used_is_never_idle(uses: list[tuple[int, str]], after_ns: int) 
     assert {*idle.found(table, now_ns + 4 * after_ns)} == {*table}
 
 
+@pytest.mark.costly
 @settings(max_examples=10)
 @given(SEEDS)
 def test_a_disk_holds_no_more_than_is_left_and_brings_it_back(seed: int) -> None:

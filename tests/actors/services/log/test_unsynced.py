@@ -5,6 +5,8 @@ import pytest
 import splitbrain
 from splitbrain.actors.settings import MS
 
+pytestmark = pytest.mark.costly
+
 
 def run_with(store, *chaos, sync_every="30s"):
     """Messages for 2 s through one partition, which log1 leads."""
@@ -26,6 +28,7 @@ def run_with(store, *chaos, sync_every="30s"):
     return run
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("fault", "nodes", "sync_every", "keeps_all"),
     [
@@ -49,6 +52,7 @@ def test_a_periodic_sync_makes_earlier_records_durable(tmp_path):
     assert run.verdicts["messages of log"].valid is True
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("sync_every", "waits"), [("0s", True), ("1s", False)])
 def test_a_write_waits_for_a_slow_fsync_only_by_default(sync_every, waits, tmp_path):
     run = run_with(tmp_path, {"at": "0s", "slow_fsync": {"nodes": "log", "time": "20ms"}}, sync_every=sync_every)

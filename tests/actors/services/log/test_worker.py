@@ -7,6 +7,8 @@ import pytest
 import splitbrain
 from splitbrain.experiments.run.trial import try_document
 
+pytestmark = pytest.mark.costly
+
 
 def document(services: dict[str, Any]) -> dict[str, Any]:
     """Messages for 2 s, and then nothing new."""

@@ -53,6 +53,7 @@ MIXES = {
 }
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("mix", MIXES)
 def test_fast_and_slow_requests_are_not_taken_for_a_queue(mix, seed):

@@ -2,11 +2,13 @@
 
 from typing import Any
 
+import pytest
 from support.stores.regions import LATENCY, REGIONS
 
 import splitbrain
 
 
+@pytest.mark.costly
 def test_what_is_sent_again_through_browsers_counts_once(tmp_path: Any) -> None:
     load = {"clients": 12, "rate": "60/s", "timeout": "600ms", "settle": "2s"}
     document = {

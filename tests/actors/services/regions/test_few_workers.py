@@ -5,6 +5,7 @@ import pytest
 import splitbrain
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("queue", [None, 0])
 def test_replicas_with_one_worker_confirm_each_others_changes(tmp_path, queue):
     store = {"waits_for": 1, "workers": 1, "queue": queue}

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from support.stores.regions import LATENCY, REGIONS
 
 import splitbrain
@@ -31,6 +32,7 @@ def served(tmp_path: Any, **resolver: str) -> Any:
     return run.metrics
 
 
+@pytest.mark.costly
 def test_another_region_serves_them_within_detection_and_lifetime(tmp_path: Any) -> None:
     metrics = served(tmp_path)
     assert 1000 <= metrics["detection_ms"] <= 2300
@@ -38,5 +40,6 @@ def test_another_region_serves_them_within_detection_and_lifetime(tmp_path: Any)
     assert max(metrics[f"latency_p50_ms[region={place}]"] for place in ("us", "ap")) < 5, "by their own region"
 
 
+@pytest.mark.costly
 def test_resolvers_that_ignore_the_lifetime_keep_them_there(tmp_path: Any) -> None:
     assert served(tmp_path, keeps="1min")["rto_ms"] >= 4500

@@ -13,6 +13,7 @@ def broken(kind: str, settings: dict[str, Any], seed: int) -> Any:
     return try_document(region_store(kind, settings), seed, with_digest=False).violated
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("name", TYPES)
 @pytest.mark.sampled(every=3)
 def test_replicas_of_every_type_agree_after_a_storm(name: str) -> None:
@@ -25,6 +26,7 @@ def test_several_servers_of_a_region_have_the_same() -> None:
     assert not try_document(document, with_digest=False).violated
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(10, 18))
 @pytest.mark.parametrize("settings", [{}, {"push_every": "100ms"}, {"waits_for": 1}])
 @pytest.mark.sampled(every=4)

@@ -8,7 +8,7 @@ import splitbrain
 LOAD = {"register": {"clients": 3, "rate": "30/s", "keys": 2, "timeout": "300ms", "retry_pause": "20ms"}}
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("confirm", ["majority", "all"])
 def test_nothing_that_was_confirmed_is_lost(confirm, tmp_path):
     file = file_of(confirm, workload=LOAD, duration="1200ms", chaos=[], crash_points="all")

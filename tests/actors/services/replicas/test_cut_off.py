@@ -101,6 +101,7 @@ def test_a_new_monitor_with_an_empty_disk_learns_the_term_from_the_servers():
     assert linearizable(run.recording.history).valid is True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("resend_ns", [500 * MS, 10 * MS])
 def test_an_old_primary_takes_back_what_only_it_had_in_a_few_round_trips(resend_ns):
     """Also if these take longer than the time after which the new one ships again."""

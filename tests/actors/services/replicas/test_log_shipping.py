@@ -44,6 +44,7 @@ def test_a_cut_log_is_as_if_the_rest_had_never_been_written(mine, position):
     assert (log.entries, log.requests) == (shorter.entries, shorter.requests)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("confirm", ["none", "majority", "all"])
 @pytest.mark.sampled(every=2)
 def test_in_the_end_all_servers_have_the_same(confirm):

@@ -27,6 +27,7 @@ def test_a_correct_history_is_valid(initial: Any) -> None:
         assert ("assumed" in verdict.evidence) is (initial is None)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "plant"), PLANTERS)
 def test_a_planted_anomaly_is_named(kind: str, plant: Callable[[dict[str, Any]], dict[str, Any]]) -> None:
     for seed in SEEDS:

@@ -16,8 +16,9 @@ def test_a_correct_history_is_valid(level: str, model: str) -> None:
     assert CHECKERS[level].function(history_of(txns), initial=initial).valid is True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
-    "level", [one if one == "serializable" else pytest.param(one, marks=pytest.mark.long) for one in NAMED]
+    "level", [one if one == "serializable" else pytest.param(one, marks=pytest.mark.slow) for one in NAMED]
 )
 @pytest.mark.parametrize("model", MODELS)
 def test_an_anomaly_that_the_level_forbids_is_invalid(level: str, model: str) -> None:

@@ -204,7 +204,8 @@ PLANTERS = (
 )
 
 
-@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 5_000), marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 5_000), marks=pytest.mark.slow)])
 def test_a_correct_history_is_never_accused(seeds: range) -> None:
     for seed in seeds:
         verdict, early = kafka(correct_history(seed)), kafka(unfinished_history(seed))
@@ -218,6 +219,7 @@ def test_the_histories_have_every_operation_with_every_outcome() -> None:
     assert found >= {(function, outcome) for function in FUNCTIONS for outcome in ("ok", "fail", "info")}
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("planter", PLANTERS, ids=str)
 @pytest.mark.sampled(every=4)
 def test_a_planted_anomaly_is_found(planter: Planter) -> None:

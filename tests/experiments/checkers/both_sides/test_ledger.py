@@ -75,7 +75,7 @@ PLANTERS = (
 )
 
 
-@pytest.mark.parametrize("seeds", [range(100), pytest.param(range(100, 10_000), marks=pytest.mark.long)])
+@pytest.mark.parametrize("seeds", [range(100), pytest.param(range(100, 10_000), marks=pytest.mark.slow)])
 def test_a_correct_history_is_never_accused(seeds: range) -> None:
     for seed in seeds:
         verdict = ledger(ledger_history(seed))

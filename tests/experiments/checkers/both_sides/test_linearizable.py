@@ -86,6 +86,7 @@ def correct(model: str, seed: int, start: Any = None) -> list[Operation]:
     return timed[model](seed) if model in timed else objects.of_model(model, seed, start)
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("model", MODELS)
 def test_a_correct_history_of_a_model_is_valid(model: str, tmp_path: Path) -> None:
     seen = []
@@ -100,6 +101,7 @@ def test_a_correct_history_of_a_model_is_valid(model: str, tmp_path: Path) -> No
     assert sum(verdict.valid is True for verdict in seen) > 20
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("model", MODELS)
 def test_what_a_model_forbids_is_found(model: str) -> None:
     for seed, done in ((seed, done) for seed in range(3) for done in PLANTERS[model]):
@@ -108,6 +110,8 @@ def test_what_a_model_forbids_is_found(model: str) -> None:
         assert judged(planted(history, done[:-1]), model).valid is not False, (seed, done)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("model", "functions", "initial"), [(model, *store) for model, stores in STORES.items() for store in stores]
 )
@@ -126,6 +130,7 @@ def test_each_model_and_each_kind_has_a_planter() -> None:
     assert set(CHECKERS["linearizable"].finds) <= set(of_registers("x", "y", None))
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("function", "initial"), [("append", None), ("append", ()), ("w", None), ("w", 0)])
 def test_transactions_are_judged_key_by_key(function: str, initial: Any, tmp_path: Path) -> None:
     for seed in range(10):

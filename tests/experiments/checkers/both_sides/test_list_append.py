@@ -5,23 +5,24 @@ from support.histories.planted_transactions import LISTS, Planter, assert_never_
 
 from splitbrain.experiments.measure.checkers.transactions.list_append import LIST_APPEND, list_append
 
-long = pytest.mark.long
+slow = pytest.mark.slow
 
 
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 1_000), marks=long)])
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 1_000), marks=slow)])
 def test_a_correct_history_is_valid(seeds: range) -> None:
     for seed in seeds:
         assert_never_accused(list_append, LISTS, seed, ["strict-serializable"])
 
 
-@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 200), marks=long)])
+@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 200), marks=slow)])
 def test_a_history_of_snapshots_is_valid_at_the_levels_that_these_imply(seeds: range) -> None:
     for seed in seeds:
         levels = ["strong-snapshot-isolation", "causal", "strong-read-committed"]
         assert_never_accused(list_append, LISTS, seed, levels, snapshots=True)
 
 
-@pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 40), marks=long)])
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 40), marks=slow)])
 @pytest.mark.parametrize("planter", planters(LISTS), ids=str)
 def test_a_planted_anomaly_is_named(planter: Planter, seeds: range) -> None:
     for seed in seeds:

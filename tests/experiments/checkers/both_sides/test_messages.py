@@ -109,7 +109,8 @@ PLANTERS = (
 )
 
 
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 3_000), marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 3_000), marks=pytest.mark.slow)])
 @pytest.mark.parametrize("policy", [None, *POLICIES])
 def test_a_correct_history_is_never_accused(seeds: range, policy: Any) -> None:
     for seed in seeds:
@@ -117,6 +118,7 @@ def test_a_correct_history_is_never_accused(seeds: range, policy: Any) -> None:
         assert verdict.valid is True, (seed, verdict.reason)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("planter", PLANTERS, ids=str)
 def test_a_planted_anomaly_is_found(planter: Planter) -> None:
     assert_found(messages, correct_history, planter)

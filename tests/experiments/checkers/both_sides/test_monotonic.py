@@ -37,6 +37,7 @@ def test_a_correct_history_is_valid() -> None:
         assert (monotonic(history).valid, monotonic(history, initial=initial).valid) == (True, True), seed
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("planter", PLANTERS, ids=str)
 def test_a_planted_anomaly_is_named(planter: Planter) -> None:
     planted = [one for seed in SEEDS for one in planter.plant(growing_history(seed)[0])]

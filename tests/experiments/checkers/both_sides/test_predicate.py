@@ -11,23 +11,26 @@ from support.histories.planted_transactions import (
 
 from splitbrain.experiments.measure.checkers.transactions.predicate import PREDICATE, predicate
 
-long = pytest.mark.long
+slow = pytest.mark.slow
 
 
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 1_000), marks=long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 1_000), marks=slow)])
 def test_a_correct_history_is_valid(seeds: range) -> None:
     for seed in seeds:
         assert_never_accused(predicate, PREDICATES, seed, ["strict-serializable"])
 
 
-@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 200), marks=long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 200), marks=slow)])
 def test_a_history_of_snapshots_is_valid_at_the_levels_that_these_imply(seeds: range) -> None:
     for seed in seeds:
         levels = ["strong-snapshot-isolation", "causal", "strong-read-committed"]
         assert_never_accused(predicate, PREDICATES, seed, levels, snapshots=True)
 
 
-@pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 40), marks=long)])
+@pytest.mark.sampled(every=13)
+@pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 40), marks=slow)])
 @pytest.mark.parametrize("planter", planters(PREDICATES), ids=str)
 def test_a_planted_anomaly_is_named(planter: Planter, seeds: range) -> None:
     for seed in seeds:

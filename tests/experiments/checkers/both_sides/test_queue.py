@@ -66,7 +66,7 @@ PLANTERS = (
 )
 
 
-@pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 20_000), marks=pytest.mark.long)])
+@pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 20_000), marks=pytest.mark.slow)])
 def test_a_correct_history_is_never_accused(seeds: range) -> None:
     for seed in seeds:
         history = correct_history(seed)

@@ -30,6 +30,7 @@ def correct(seed: int) -> tuple[list[Operation], Any]:
     return lagging(seed, functions=(*REGISTERS, "delete"), initial=initial, values=values), initial
 
 
+@pytest.mark.costly
 def test_a_correct_history_is_valid(tmp_path: Path) -> None:
     for seed in range(60):
         history, initial = correct(seed)
@@ -37,6 +38,7 @@ def test_a_correct_history_is_valid(tmp_path: Path) -> None:
         assert {verdict.valid for verdict in (judged(history, "sequential", initial), *verdicts)} == {True}, seed
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("kind", "anomaly"), [(kind, one) for kind, some in PLANTERS.items() for one in some])
 def test_a_planted_anomaly_is_found(kind: str, anomaly: str) -> None:
     for seed in range(1, 12, 2):  # with the initial value 0, which no delete restores

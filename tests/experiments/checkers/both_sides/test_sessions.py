@@ -53,6 +53,8 @@ def ways(anomaly: str, initial: Any, *, of_list: bool) -> Iterator[list[Do]]:
     yield from (of_lists if of_list else of_registers)("k0", "k1", initial).get(anomaly, ())
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("checker", PLANTERS)
 def test_a_correct_history_is_valid(checker: str, tmp_path: Path) -> None:
     for seed in range(24):
@@ -61,6 +63,7 @@ def test_a_correct_history_is_valid(checker: str, tmp_path: Path) -> None:
         assert {verdict.valid for verdict in (judged(history, checker, initial), *verdicts)} == {True}, seed
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("checker", PLANTERS)
 def test_each_planted_anomaly_is_found(checker: str) -> None:
     for kind, anomalies in PLANTERS[checker].items():
@@ -85,6 +88,7 @@ def test_each_kind_has_a_planter(checker: str) -> None:
     assert named <= set(PLANTERS[checker]).union(*PLANTERS[checker].values())
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("checker", PLANTERS)
 def test_a_value_that_nobody_wrote_never_passes(checker: str) -> None:
     for seed in range(len(STORES)):

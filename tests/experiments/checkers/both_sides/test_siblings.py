@@ -18,7 +18,7 @@ from splitbrain.experiments.measure.checkers import CHECKERS
 
 OF_LAST_READS = ("writes-kept", "deletes-final", "no-false-siblings")
 ALL = (*OF_LAST_READS, "writes-visible", "deletes-visible", "context-sessions")
-SEEDS = [range(120), pytest.param(range(120, 4000), marks=pytest.mark.long)]
+SEEDS = [range(120), pytest.param(range(120, 4000), marks=pytest.mark.slow)]
 SITES = 4  # planted in each history, one at a time
 
 
@@ -168,6 +168,7 @@ def test_the_histories_have_every_operation_with_every_outcome() -> None:
     assert any(len(set(one.result)) < len(one.result) for each in made for one in reads(each)), "one put, two events"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 @pytest.mark.parametrize("settles", [True, False])
 @pytest.mark.parametrize(("quorum", "checkers"), [(2, ALL), (1, OF_LAST_READS)])
@@ -183,6 +184,8 @@ def test_a_correct_history_is_never_accused(
     assert passed == set(checkers)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seeds", SEEDS, ids=str)
 @pytest.mark.parametrize(("checker", "planter"), [(checker, planter) for checker, _, planter in PLANTERS])
 def test_a_planted_anomaly_is_never_passed(checker: str, planter: Planter, seeds: range) -> None:

@@ -157,8 +157,9 @@ HELD_UP = {
 }
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize(("text", "settings", "chaos"), HELD_UP.values(), ids=HELD_UP)
-@pytest.mark.sampled(every=4)
 def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str) -> None:
     run = run_of(text, settings, chaos)
     (verdict,) = run.verdicts.values()
@@ -171,6 +172,8 @@ def test_work_whose_calls_are_not_recorded_is_unknown() -> None:
     assert (verdict.valid, "use record: events" in verdict.reason) == ("unknown", True)
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("text", "chaos"), [(SAGA, CUT % "1s"), (COUNTS, ALONE % "1s"), (CARTS, ALONE % "1s"), (STORE, APART % "1s")]
 )
@@ -178,6 +181,7 @@ def test_the_remedy_helps(text: str, chaos: str) -> None:
     assert verdict_on(text, "", chaos).valid is True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "lasting",
     [
@@ -201,6 +205,7 @@ def test_a_partition_excuses_no_store_whose_quorums_overlap() -> None:
     assert verdict_on(text, "", "{at: 500ms, partition: {isolate: n2}}").valid is False
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["crash", "failed_fsync", "remove_node", "wipe"])
 def test_a_server_that_is_gone_excuses_no_loss(fault: str) -> None:
     chaos = f"{APART % '500ms'}, {{at: 1s, {fault}: {{nodes: n3}}}}"
@@ -208,6 +213,8 @@ def test_a_server_that_is_gone_excuses_no_loss(fault: str) -> None:
     assert verdict_on(text, "", chaos).valid is False
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("checker", ["writes-kept", "writes-kept of asked"])
 @pytest.mark.parametrize(
     ("settings", "alone", "valid"),
@@ -218,6 +225,7 @@ def test_only_the_store_that_is_asked_counts(checker: str, settings: str, alone:
     assert verdict_on(text, settings, f"{{at: 500ms, partition: {{isolate: {alone}}}}}").valid == valid
 
 
+@pytest.mark.costly
 def test_the_calls_of_a_leader_end_when_it_steps_down(tmp_path: Path) -> None:
     group = SAGA.replace("{saga:", "{nodes: 3, saga:")
     chaos = "{at: 1s, partition: {isolate: east}, for: 1s}, {at: 1500ms, pause: {nodes: leader of bank}, for: 1s}"
@@ -240,6 +248,7 @@ def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_worklo
     assert (is_missing, run.metrics.get("writes_lost"), run.verdicts["writes-kept"].valid) == (True, None, True)
 
 
+@pytest.mark.costly
 def test_a_recent_change_of_a_cart_does_not_excuse_the_loss_of_an_old_item() -> None:
     text = CARTS.replace("add-wins-set", "last-writer").replace("30/s, settle: 8s", "60/s, keys: 3, reads: 20%")
     run = run_of(text, "", "")
@@ -257,6 +266,7 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
     assert counts_kept(history).valid is False
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("asked", "other", "chaos"),
     [
@@ -271,12 +281,14 @@ def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, ch
     assert (run.verdicts["writes-kept"].valid, run.metrics["writes_lost"] > 0) == (False, True)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("record", ["events", "history"])
 def test_a_store_in_memory_may_lose_its_writes_with_all_replicas(record: str) -> None:
     chaos = "{at: 2100ms, crash: {nodes: all}, for: 200ms, max_affected: all}"
     assert verdict_on(f"{IN_MEMORY}record: {record}", "", chaos).valid is True
 
 
+@pytest.mark.costly
 def test_another_workloads_lower_level_excuses_no_loss() -> None:
     text = """
 cluster: {nodes: 3}

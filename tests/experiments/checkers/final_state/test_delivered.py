@@ -11,6 +11,8 @@ from splitbrain.actors.services.log.consumer import Consumer, GroupSettings
 from splitbrain.experiments.measure.checkers.final_state.delivered import delivered
 from splitbrain.experiments.measure.recording import Observed
 
+pytestmark = pytest.mark.costly
+
 
 def summary_of(*, settle_s, chaos=(), check="delivered", record="events", **worker):
     """A consumer needs about 4 s for what comes in the first second."""

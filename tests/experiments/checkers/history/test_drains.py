@@ -42,6 +42,7 @@ def test_total_queue_needs_a_drain():
     assert "no final drain" in verdict.reason
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("timeout", "unknown"), [("1s", []), ("3ms", CHECKS)])
 def test_a_drain_goes_on_until_the_queue_is_empty_or_its_time_is_over(timeout, unknown):
     document = {

@@ -79,6 +79,7 @@ def _orderable(edges: list[Edge]) -> bool:
     return False
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("checker", "met", "writers"),
     [
@@ -93,6 +94,8 @@ def test_a_guarantee_holds_iff_every_process_has_a_view_in_which_it_does(
     compare(checker, lambda history: views(history, met, writers))
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("checker", "writers"),
     [(monotonic_writes, []), (writes_follow_reads, [reads_before_writes])],
@@ -194,6 +197,7 @@ def _is_legal(history: list[Operation], order: Sequence[int]) -> bool:
     return True
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("checker", "oracle"), [(causal, is_causal), (pram, is_pram)], ids=["causal", "pram"])
 def test_a_history_is_consistent_iff_some_order_explains_it(
     checker: Callable[..., Verdict], oracle: Callable[[list[Operation]], bool]
@@ -219,6 +223,7 @@ def test_a_linearizable_history_has_one_view_for_all_its_sessions() -> None:
         assert Order(accesses(register_history(200, keys=3, clients=8, unknown=0.1, seed=seed))).has_one_view()
 
 
+@pytest.mark.costly
 def test_causal_histories_are_pram_and_give_the_session_guarantees() -> None:
     """Causal consistency is the stronger."""
     for seed in range(1_000):
@@ -261,6 +266,7 @@ def has_list_views(history: list[Operation], *, reads_from: bool) -> bool:
     return all(a != b for a, b in pairs) and all(any(map(is_legal, orders(some, pairs))) for some in seen)
 
 
+@pytest.mark.costly
 def test_histories_of_lists_are_judged_by_all_their_items() -> None:
     for seed in range(400):
         history = of_lists(seed)

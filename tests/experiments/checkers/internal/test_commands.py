@@ -101,6 +101,7 @@ def accusations(steps: list[dict[str, Any]], seeds: range, **settings: Any) -> l
     return [reason for seed in seeds for reason in try_document(document, seed, with_digest=False).reasons.values()]
 
 
+@pytest.mark.costly
 def test_a_server_that_reports_an_end_only_once_is_accused() -> None:
     """The leader alone gets a command, and crashes while it saves the end."""
     steps = [

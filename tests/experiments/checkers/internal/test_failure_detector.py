@@ -126,6 +126,7 @@ def run_with(chaos, store, **settings):
     return splitbrain.run(experiment, store=store).runs[0].verdicts["failure-detector"].valid
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("direction", ["both", "in", "out"])
 @pytest.mark.parametrize(("settings", "valid"), [({}, True), ({"mutant": "dead-by-hearsay"}, False)])
 def test_a_cut_link_is_recognized_in_the_text_that_a_partition_records(direction, settings, valid, tmp_path):

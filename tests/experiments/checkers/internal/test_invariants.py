@@ -93,6 +93,7 @@ def count_of(history: list[Operation]) -> dict[str, int]:
     return {"out-of-bounds": wrong}
 
 
+@pytest.mark.costly
 def test_a_counter_stays_within_what_may_have_been_counted() -> None:
     against(counter, count_of, counting)
 
@@ -132,6 +133,7 @@ def elements_of(history: list[Operation]) -> dict[str, int]:
     return {kind: kinds[kind] for kind in ("lost", "stale", "recovered", "unexpected", "duplicated")}
 
 
+@pytest.mark.costly
 def test_elements_of_a_set_are_lost_stale_or_recovered_as_their_reads_say() -> None:
     against(set_full, elements_of, adding)
 
@@ -146,6 +148,7 @@ def last_read_of(history: list[Operation]) -> dict[str, int]:
     return {"lost": sum(value not in items for value in certain)}
 
 
+@pytest.mark.costly
 def test_the_last_read_of_a_set_has_all_that_was_added() -> None:
     against(final_set, last_read_of, adding)
 
@@ -184,6 +187,7 @@ def queue_of(history: list[Operation]) -> dict[str, int]:
     }
 
 
+@pytest.mark.costly
 def test_a_queue_loses_repeats_reorders_and_invents_nothing() -> None:
     against(queue, queue_of, queueing)
 
@@ -191,6 +195,7 @@ def test_a_queue_loses_repeats_reorders_and_invents_nothing() -> None:
 # identifiers, monotonic values
 
 
+@pytest.mark.costly
 def test_identifiers_are_unique_iff_no_two_answers_are_the_same() -> None:
     def what(rng: random.Random, _: int) -> dict[str, Any]:
         return {"function": "generate", "value": None, "result": rng.randrange(40)}
@@ -202,6 +207,7 @@ def test_identifiers_are_unique_iff_no_two_answers_are_the_same() -> None:
     against(unique_ids, oracle, what)
 
 
+@pytest.mark.costly
 def test_what_is_read_never_falls_behind_a_read_that_had_ended() -> None:
     def what(rng: random.Random, number: int) -> dict[str, Any]:
         return {"function": "read", "value": None, "result": number + rng.randrange(3), "key": rng.choice("ab")}
@@ -226,6 +232,7 @@ def test_what_is_read_never_falls_behind_a_read_that_had_ended() -> None:
 # bank, long fork, convergence
 
 
+@pytest.mark.costly
 def test_every_read_of_a_bank_adds_up() -> None:
     def what(rng: random.Random, _: int) -> dict[str, Any]:
         held = (("a", rng.choice((4, 5, 5, -1))), ("b", rng.choice((5, 5, 6, 11))))
@@ -250,6 +257,7 @@ def test_balances_are_read_in_any_form(result: Any) -> None:
     assert bank(history, total=11).valid is False
 
 
+@pytest.mark.costly
 def test_two_readers_who_disagree_on_the_order_of_two_writes_are_a_long_fork() -> None:
     def what(rng: random.Random, number: int) -> dict[str, Any]:
         if rng.random() < 0.3:
@@ -330,6 +338,7 @@ def test_the_while_begins_when_the_last_fault_is_over() -> None:
 # staleness
 
 
+@pytest.mark.costly
 def test_staleness_is_the_number_and_the_age_of_certainly_newer_versions() -> None:
     def what(rng: random.Random, number: int) -> dict[str, Any]:
         if rng.random() < 0.5:

@@ -35,6 +35,7 @@ def history_of(error_of, *, keys=20, seed=0):
     return history
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("error", ["timed-out", "busy: overloaded", "busy: locked"])
 @pytest.mark.parametrize("share", [0.01, 0.3, 0.7])
 @pytest.mark.parametrize("keys", [20, 200, 2000])
@@ -112,6 +113,7 @@ RING = {
 }
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(("file", "server"), [(SAGA, "east"), (RING, "n1")])
 def test_a_server_that_stays_down_excuses_a_system_without_voters(file, server, tmp_path):
     crash = {"at": "500ms", "crash": {"nodes": server}, "max_affected": "all"}
@@ -124,6 +126,7 @@ def test_a_service_that_nobody_asks_leaves_the_verdict_to_the_others(tmp_path):
     assert verdict_of(tmp_path, **{**SAGA, "services": services}).valid is True
 
 
+@pytest.mark.costly
 def test_the_default_bound_allows_for_a_long_election_timeout(tmp_path):
     file = {
         "cluster": {"nodes": 3},

@@ -17,6 +17,8 @@ from splitbrain.experiments.measure.checkers.internal import raft_logs, raft_saf
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.recording import Observed
 
+pytestmark = pytest.mark.costly
+
 THREE = Topology(("us",) * 3, 3)
 NODES = range(3)
 

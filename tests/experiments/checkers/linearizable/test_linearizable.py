@@ -146,6 +146,7 @@ def test_an_interval_has_the_digits_that_tell_its_ends_apart() -> None:
     assert span(write(1, 12_301, None)) == "sent at 12301.0 ms, never answered"
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("clients", [5, 20, 40])
 @pytest.mark.sampled(every=2)
 def test_the_history_of_an_atomic_register_is_valid(clients: int) -> None:
@@ -155,6 +156,7 @@ def test_the_history_of_an_atomic_register_is_valid(clients: int) -> None:
     assert (verdict.valid, verdict.checked) == (True, 20_000)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("seed", range(5))
 def test_one_stale_read_among_many_operations_is_found(seed: int) -> None:
     """A read late in the run is given a value that was overwritten, and read, long before."""

@@ -96,6 +96,7 @@ def questions(function: str) -> list[Value]:
     return {"read": [None], "write": [1, 2, None], "cas": pairs, "append": [1, 2, (1,)]}[function]  # type: ignore[return-value]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "functions",
     [("read", "write"), ("read", "write", "cas"), ("read", "append"), ("read", "write", "cas", "append")],
@@ -116,6 +117,7 @@ def test_the_search_agrees_with_brute_force(functions: tuple[str, ...]) -> None:
     agrees()
 
 
+@pytest.mark.costly
 @settings(max_examples=150, deadline=None)
 @given(history=histories(functions=("read", "write", "cas"), longest=6))
 def test_the_operation_named_ends_the_shortest_prefix_without_an_order(history: list[Operation]) -> None:

@@ -17,6 +17,7 @@ from splitbrain.experiments.measure.checkers.linearizable.models import MODELS, 
 SEEDS = st.integers(0, (1 << 48) - 1)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("model", sorted(MACHINES))
 @pytest.mark.sampled(every=4)
 def test_a_model_judges_small_histories_as_brute_force_does(model: str) -> None:
@@ -24,7 +25,7 @@ def test_a_model_judges_small_histories_as_brute_force_does(model: str) -> None:
     compare(model, 300)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 @pytest.mark.parametrize("model", sorted(MACHINES))
 def test_a_model_judges_twenty_thousand_small_histories_as_brute_force_does(model: str) -> None:
     compare(model, 20_000)
@@ -53,6 +54,7 @@ def test_every_model_has_its_brute_force() -> None:
     assert {*MACHINES, "lease", "fenced-lease"} == set(MODELS)
 
 
+@pytest.mark.costly
 @settings(max_examples=300, deadline=None, database=None)
 @given(SEEDS)
 def test_a_lease_is_judged_as_by_trying_every_moment(seed: int) -> None:
@@ -93,6 +95,7 @@ def _lease_has_moments(left: list[Operation], holder: int | None, until: int, no
     return False
 
 
+@pytest.mark.costly
 def test_a_fenced_lease_is_judged_as_by_trying_every_moment() -> None:
     seen = Counter[bool]()
     for history in filter(is_observed, map(_fenced_leases, range(600))):

@@ -16,6 +16,7 @@ def test_windows_are_cut_where_no_operation_is_open() -> None:
     assert windows([0, 3, 9, 10, 12], [5, 8, 9, 20, 13]) == [0, 0, 1, 2, 2, 3]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("model", ["cas-register", "fifo-queue"])
 def test_windows_that_are_let_go_change_no_verdict(model: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(visited, "KEPT_CONFIGURATIONS", 0)

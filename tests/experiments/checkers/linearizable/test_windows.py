@@ -82,16 +82,18 @@ def compare(examples: int, monkeypatch: pytest.MonkeyPatch) -> Counter[object]:
     return seen
 
 
+@pytest.mark.costly
 def test_windows_judge_as_the_whole_does(monkeypatch):
     seen = compare(150, monkeypatch)
     assert min(seen[True], seen[False], seen["settled"], seen["windows"]) > 5
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_windows_judge_twenty_thousand_histories_as_the_whole_does(monkeypatch):
     assert compare(20_000, monkeypatch)[False] > 100
 
 
+@pytest.mark.costly
 @settings(max_examples=20, deadline=None)
 @given(SEEDS)
 def test_a_history_on_disk_gets_the_same_verdict_and_names_the_same_operations(seed):

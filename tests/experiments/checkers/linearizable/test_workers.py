@@ -21,6 +21,7 @@ def work(task: int) -> int:
     return task * task
 
 
+@pytest.mark.costly
 def test_each_task_gets_its_result_but_the_one_that_kills_its_process():
     workers = Workers(work, 2)
     assert dict(workers.results(range(7))) == {0: 0, 1: 1, 2: 4, 3: None, 4: 16, 5: 25, 6: 36}
@@ -37,6 +38,7 @@ def gone(process: int) -> bool:
         return True
 
 
+@pytest.mark.costly
 @skip_without("linux")
 @pytest.mark.parametrize("busy", [False, True])
 def test_workers_end_with_a_parent_that_is_killed(busy):

@@ -17,6 +17,8 @@ from splitbrain.experiments.measure.checkers.linearizable.objects import object_
 from splitbrain.experiments.measure.checkers.linearizable.search import Limits, search
 from splitbrain.experiments.measure.checkers.linearizable.zones import zones
 
+pytestmark = pytest.mark.costly
+
 SEEDS = st.integers(0, (1 << 48) - 1)
 LIMITS = Limits(float("inf"), 1_000_000)
 
@@ -59,13 +61,14 @@ def compare(examples: int) -> Counter[Any]:
     return seen
 
 
+@pytest.mark.slow
 def test_zones_judge_as_brute_force_and_the_search_do() -> None:
     """Where process order and touching intervals leave zones undecided, the search decides."""
     seen = compare(600)
     assert min(sum(count for (truth, _), count in seen.items() if truth is wanted) for wanted in (True, False)) > 60
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_zones_judge_fifty_thousand_histories_as_brute_force_does() -> None:
     compare(50_000)
 

@@ -53,6 +53,7 @@ def test_a_group_gets_nothing_again_that_a_transaction_has_committed(polls: list
     assert verdict.valid is (not kinds)
 
 
+@pytest.mark.costly
 @settings(max_examples=200)
 @given(st.integers(0, 10**9), st.booleans())
 def test_committed_offsets_may_be_the_last_ones_or_the_highest(seed: int, keeps_highest: bool) -> None:

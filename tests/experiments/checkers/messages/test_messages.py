@@ -116,6 +116,7 @@ def is_removed(policy: Policy, log: list[Written], offset: int, now_ns: int) -> 
     return policy.compact and any(one.key == log[offset].key and one.is_shown for one in log[offset + 1 :])
 
 
+@pytest.mark.costly
 @settings(max_examples=150)
 @given(st.integers(0, 10**9))
 def test_a_right_log_is_never_accused_however_often_batches_are_sent(seed: int) -> None:

@@ -17,9 +17,10 @@ LISTS = list_append, ("append", "r"), list_answers
 REGISTERS = rw_register, ("w", "r"), register_answers
 PREDICATES = predicate, ("w", "r", "range"), register_answers
 ALL: tuple[Outcome, ...] = ("ok", "info", "fail")
-long = pytest.mark.long
+slow = pytest.mark.slow
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("model", "steps", "outcomes", "count"),
     [
@@ -28,14 +29,14 @@ long = pytest.mark.long
         (REGISTERS, (2, 1), ("ok",), 177),
         (REGISTERS, (1, 1, 1), ("ok",), 399),
         (PREDICATES, (1, 1), ("ok",), 78),
-        pytest.param(PREDICATES, (1, 1), ALL, 702, marks=long),
-        pytest.param(LISTS, (2, 1, 1), ("ok",), 7068, marks=long),
-        pytest.param(LISTS, (1, 1, 1), ALL, 11799, marks=long),
-        pytest.param(REGISTERS, (2, 1, 1), ("ok",), 4636, marks=long),
-        pytest.param(REGISTERS, (1, 1, 1), ALL, 10773, marks=long),
-        pytest.param(PREDICATES, (2, 2), ("ok",), 7836, marks=long),
-        pytest.param(PREDICATES, (1, 1, 1), ("ok",), 2014, marks=long),
-        pytest.param(PREDICATES, (2, 1), ALL, 11907, marks=long),
+        pytest.param(PREDICATES, (1, 1), ALL, 702, marks=slow),
+        pytest.param(LISTS, (2, 1, 1), ("ok",), 7068, marks=slow),
+        pytest.param(LISTS, (1, 1, 1), ALL, 11799, marks=slow),
+        pytest.param(REGISTERS, (2, 1, 1), ("ok",), 4636, marks=slow),
+        pytest.param(REGISTERS, (1, 1, 1), ALL, 10773, marks=slow),
+        pytest.param(PREDICATES, (2, 2), ("ok",), 7836, marks=slow),
+        pytest.param(PREDICATES, (1, 1, 1), ("ok",), 2014, marks=slow),
+        pytest.param(PREDICATES, (2, 1), ALL, 11907, marks=slow),
     ],
 )
 @pytest.mark.sampled(every=4)

@@ -49,6 +49,7 @@ def test_sources_that_were_not_all_tried_give_unknown(monkeypatch: pytest.Monkey
     assert (verdict.valid, "several possible sources" in verdict.reason) == ("unknown", True)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("snapshots", [False, True])
 @pytest.mark.parametrize("model", [REGISTERS, PREDICATES])
 def test_a_long_correct_history_with_many_deletes_is_decided(model: str, snapshots: bool) -> None:

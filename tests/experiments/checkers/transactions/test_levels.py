@@ -11,7 +11,8 @@ from splitbrain.experiments.measure.checkers.transactions.list_append import lis
 from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_register
 
 
-@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 1_000), marks=pytest.mark.long)])
+@pytest.mark.costly
+@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 1_000), marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     ("model", "deletes"),
     [("list-append", False), ("rw-register", False), ("rw-register", True), ("predicate", False), ("predicate", True)],
@@ -33,6 +34,7 @@ def test_small_histories_are_judged_as_by_the_definitions(model: str, deletes: b
     assert len(undecided) <= len(seeds) // 100
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("txns", "kept", "broken"),
     [

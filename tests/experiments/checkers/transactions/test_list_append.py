@@ -116,6 +116,7 @@ def test_a_level_is_judged_by_what_it_forbids_and_the_next_one_is_told() -> None
     assert verdict.evidence["broken_by"]["operations"] == [0, 1]
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**32), st.sampled_from(list(LEVELS)))
 def test_what_is_shown_breaks_the_level_that_was_asked_for(seed: int, level: str) -> None:
     verdict = judged(drawn(seed, mistakes=0.3), level)
@@ -141,6 +142,7 @@ def test_places_may_see_writes_in_different_orders_without_losing_their_snapshot
     assert judged(fork, "causal-cerone").valid is True
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.1, 0.3)))
 @settings(max_examples=250)
 def test_histories_are_judged_as_by_brute_force(seed: int, mistakes: float) -> None:

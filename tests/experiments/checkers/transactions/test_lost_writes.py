@@ -61,6 +61,7 @@ def test_a_write_is_lost_only_if_its_register_is_known_to_be_older(ordinary, fin
     assert verdict_on("rw-register", ordinary, [final] * 3).valid is valid
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workload", ["list-append", "rw-register"])
 def test_final_reads_follow_redirects_and_cover_every_written_key(workload, tmp_path):
     document = {

@@ -101,6 +101,7 @@ def test_a_range_ends_before_its_upper_key() -> None:
     assert predicate(history_of([of(("w", "c", 1)), of(("r", "c", 1), read(between=("a", "c")))])).valid is True
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(40))
 def test_a_store_that_runs_one_transaction_after_another_is_right(seed: int) -> None:
     rng, state, txns = random.Random(seed), {}, []
@@ -123,6 +124,7 @@ def test_other_micro_operations_are_refused() -> None:
         predicate(history_of([of(("append", "b", 1))]))
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.25, 0.5)))
 @settings(max_examples=500)
 def test_histories_are_judged_as_by_brute_force(seed: int, mistakes: float) -> None:

@@ -82,6 +82,7 @@ def test_the_first_value_can_be_told() -> None:
     assert set(judged(at_once("x=5"), initial=0).evidence["anomalies"]) == {"unwritten-read"}
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**32), st.integers(1, 4), st.sampled_from((0.0, 0.25)))
 def test_nothing_is_made_up_where_the_first_value_is_written_again(seed: int, again: int, mistakes: float) -> None:
     txns = [
@@ -91,6 +92,7 @@ def test_nothing_is_made_up_where_the_first_value_is_written_again(seed: int, ag
     assert judged(txns).valid is not False or not has_an_order(txns, real_time)
 
 
+@pytest.mark.costly
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.25, 0.5)))
 @settings(max_examples=250)
 def test_histories_are_judged_as_by_brute_force(seed: int, mistakes: float) -> None:

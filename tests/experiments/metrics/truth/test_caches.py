@@ -58,6 +58,7 @@ def test_a_herd_is_all_queries_from_one_miss_until_the_next_fill(monkeypatch):
         assert metrics["queries_per_expiry_server_max" + label] == max(max(herd.values()) for herd in counted)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("caches", [1, 2])
 def test_a_lease_allows_one_query_however_often_writes_drop_the_value(monkeypatch, caches):
     queries = []
@@ -89,6 +90,7 @@ def test_a_run_whose_cache_did_not_number_its_drops_has_no_herds():
     assert "same version after each drop" in reasons["queries_per_expiry"]
 
 
+@pytest.mark.costly
 def test_stale_answers_are_a_share_of_the_requests_to_web_servers_whatever_is_duplicated(monkeypatch):
     stale, requests = set(), set()
 

@@ -18,6 +18,7 @@ def stores(chaos, **more):
     return {"services": services, "workload": workloads, "duration": "800ms", "chaos": chaos} | more
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "clock",
     [
@@ -42,6 +43,7 @@ def test_the_error_of_a_stamp_does_not_include_the_wait_for_the_disk(clock):
     assert metrics["stamp_error_max_ms[service=b]"] == 0
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("over", ["1200ms", "10s"], ids=["ends", "goes on"])
 def test_the_error_of_a_stamp_under_a_smeared_leap_second(over):
     spied, errors_ns = Spied(), []

@@ -29,6 +29,7 @@ def bank(coordinator, *, nodes=1, **more):
     return {"services": services, "workload": {"transfers": transfers}, "duration": "900ms"} | more
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["crash", "pause"])
 def test_a_promise_blocks_until_the_next_leader_of_its_participant_knows_the_decision(fault):
     spied, held_ms = Spied(), Counter()
@@ -50,6 +51,7 @@ def test_a_promise_blocks_until_the_next_leader_of_its_participant_knows_the_dec
     assert metrics["blocked_max_ms"] == pytest.approx(max(held_ms.values()), abs=5)
 
 
+@pytest.mark.costly
 def test_blocking_in_the_warm_up_does_not_count():
     chaos = [{"at": "50ms", "partition": {"isolate": "bank", "direction": "in"}, "for": "100ms"}]
     cold, warm = (
@@ -116,6 +118,7 @@ def test_the_lag_of_events_is_that_of_their_rows_after_the_warm_up():
     assert metrics["event_lag_max_ms"] == pytest.approx(max(lags_ms), abs=2)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("publish", "chaos", "wrong"), [("after", CUT, "lost"), ("before", DEAF, "phantom"), ("log", DEAF, "doubled")]
 )

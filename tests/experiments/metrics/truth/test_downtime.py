@@ -9,6 +9,8 @@ from support.watched_run import watched_run
 from splitbrain.experiments.measure.metrics import columns, measure, recoveries
 from splitbrain.experiments.measure.metrics.reading import is_lower_bound
 
+pytestmark = pytest.mark.costly
+
 RECOVERIES = ("recovery_p50_ms", "recovery_p99_ms", "recovery_max_ms")
 COVERS = (
     *RECOVERIES,

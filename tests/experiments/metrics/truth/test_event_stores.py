@@ -11,6 +11,8 @@ from splitbrain.actors.services.events.ledger import Ledger
 from splitbrain.actors.services.events.projection import Projection
 from splitbrain.actors.services.events.states import States
 
+pytestmark = pytest.mark.costly
+
 COVERS = ("replayed_max", "model_lag_p50_ms", "model_lag_max_ms", "rebuild_max_ms", "break_even_reads", "overdrawn")
 
 TWO_STORES = """

@@ -25,6 +25,7 @@ warm_up: 1500ms
 """
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("fault", ["crash: {nodes: other}", "pause: {nodes: shard1}"])
 def test_a_read_misses_the_acknowledged_likes_that_the_shard_counted_after_its_value(monkeypatch, fault):
     """During the pause likes time out, and are counted all the same."""

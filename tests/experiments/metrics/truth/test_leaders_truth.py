@@ -35,6 +35,7 @@ def with_elections():
     return spied, elected
 
 
+@pytest.mark.costly
 def test_leaders_and_logs_of_a_plain_service_and_of_one_with_groups():
     (spied, elected), counts, overlaps = with_elections(), Counter(), []
     for method in ("become_candidate", "install", "regret"):
@@ -88,6 +89,7 @@ DEPOSING = {
 }
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("unrelated", UNRELATED)
 @pytest.mark.parametrize("deposing", DEPOSING)
 def test_a_reelection_counts_from_the_fault_that_deposed_the_leader(deposing, unrelated):
@@ -101,6 +103,7 @@ def test_a_reelection_counts_from_the_fault_that_deposed_the_leader(deposing, un
     )  # one sync
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("check_quorum", "within_ms"), [("shortest", (60, 120)), (True, (120, 240)), (False, (400, 900))]
 )

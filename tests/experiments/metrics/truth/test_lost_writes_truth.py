@@ -39,6 +39,7 @@ def judged(document, checker):
     return spied.reasons["writes_lost"] if lost is None else lost, verdict.valid, spied
 
 
+@pytest.mark.costly
 def test_it_counts_the_acknowledged_elements_that_the_new_primary_lacks():
     lost, valid, spied = judged(yaml.safe_load(FAILOVER % "set"), "set")
     (primary,) = (server for server in spied.actors("db").values() if server.leading)
@@ -53,6 +54,7 @@ def test_the_servers_record_shows_the_losses_that_a_register_hides():
     assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == (metrics["confirmed_lost"], 0)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("workload", ["register", "set"])
 @pytest.mark.parametrize("final", [{}, None])
 def test_raft_loses_nothing_and_only_final_reads_of_sets_prove_it(workload, final):
@@ -64,6 +66,8 @@ def test_raft_loses_nothing_and_only_final_reads_of_sets_prove_it(workload, fina
     assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == (0, (workload, final) != ("set", {}))
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("workload", "checker"),
     [

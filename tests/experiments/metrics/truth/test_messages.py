@@ -52,6 +52,8 @@ class Backlog:
         return self.high[number] - len(self.done[number])
 
 
+@pytest.mark.costly
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("worker", "chaos"),
     [
@@ -71,6 +73,7 @@ def test_the_lag_is_what_waits_in_the_log(monkeypatch, worker, chaos):
     assert metrics["lag"] == backlog.of(0) + backlog.of(1)
 
 
+@pytest.mark.costly
 def test_a_backlog_of_the_warm_up_is_no_lag(monkeypatch):
     backlog = Backlog(monkeypatch)
     metrics = measured(file_of("work: 0s"), chaos="[{at: 300ms, pause: {nodes: inbox}, for: 500ms}]").metrics
@@ -90,6 +93,7 @@ def test_a_run_without_offsets_has_no_lag():
     assert "does not record its consumers' offsets" in reasons["lag"] == reasons["lag_max"]
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("commit", ["before", "after"])
 def test_lost_and_doubled_messages_are_those_of_the_inbox_also_from_the_warm_up(monkeypatch, commit):
     inboxes = servers(monkeypatch, Inbox)
@@ -122,6 +126,7 @@ def test_a_backlog_is_no_loss_and_the_metric_says_so():
     assert "still at work" in found.reasons["lost_messages"]
 
 
+@pytest.mark.costly
 def test_a_record_that_is_skipped_again_after_a_crash_is_missed_once(monkeypatch):
     backlog = Backlog(monkeypatch)
     chaos = "[{at: 500ms, crash: {nodes: consumer}, for: 800ms}, {at: 1800ms, crash: {nodes: consumer}, for: 500ms}]"
@@ -131,6 +136,7 @@ def test_a_record_that_is_skipped_again_after_a_crash_is_missed_once(monkeypatch
     )
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("keepers", "chaos"),
     [

@@ -30,6 +30,7 @@ def phases_of(metrics, label):
     return {name: value for name, value in metrics.items() if (parts := phase_of(name)) and parts.fault == label}
 
 
+@pytest.mark.costly
 def test_each_phase_has_its_own_operations_in_memory_and_on_disk(monkeypatch):
     near = [operation(ms, 1 + (ms >= 6_000) + (ms >= 8_000)) for ms in range(0, 20_000, 500)]
     far = [operation(5_000, 7, node=4), lost(5_990, node=4), operation(7_000, 9, node=4), lost(7_990, node=4)]

@@ -2,6 +2,7 @@
 
 from random import Random
 
+import pytest
 from support import workload_runs
 from support.histories.final_reads import by_definition, random_set_run
 from support.toolchains import needs_stepper
@@ -25,6 +26,7 @@ def test_stable_latencies_agree_with_their_definition():
     assert positive > 100
 
 
+@pytest.mark.costly
 @needs_stepper
 def test_an_answer_after_the_timeout_is_no_message_between_servers(tmp_path):
     chaos = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "500ms"}]

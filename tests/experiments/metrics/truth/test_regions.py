@@ -14,6 +14,8 @@ from splitbrain.actors.services.regions.directory import Directory
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.experiments.measure.metrics import measure_with_reasons
 
+pytestmark = pytest.mark.costly
+
 COVERS = (
     *("items_lost", "items_returned", "cart_versions_max", "stale_carts_share"),
     *("region_lag_p50_ms", "region_lag_p99_ms", "rpo_ms", "detection_ms", "rto_ms"),
@@ -125,6 +127,7 @@ warm_up: 1200ms
 CRASH = "{at: 1s, crash: {nodes: [store2, store3]}, for: 1900ms, max_affected: all}"
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "faults",
     [

@@ -75,6 +75,7 @@ def test_a_key_that_a_replica_lacks_is_apart_and_clocks_are_those_of_the_replica
     assert metrics["clock_bytes_mean"] == mean(len(encode(one)) - len(encode(one.siblings)) for one in clocks)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     "unrelated",
     [
@@ -110,6 +111,7 @@ def test_a_hint_is_handed_off_once_however_often_it_is_sent():
     assert metrics["read_repairs[service=a]"] == sum(isinstance(one, WriteReplica) and one.repair for _, one in sent)
 
 
+@pytest.mark.costly
 def test_throttled_keys_move_from_the_first_batch_to_the_last():
     (spied, sent), keys = with_sends(), []
     spied.before(
@@ -159,6 +161,7 @@ def test_a_server_that_restarts_learns_of_an_old_crash_late_and_is_left_out():
     assert metrics["deaths_false"] == len(false)
 
 
+@pytest.mark.costly
 def test_stale_reads_and_conflicts_of_the_warm_up_do_not_count():
     settings = NO_REPAIR | {"r": 1, "w": 1, "trace_trips": True, "detector": "none"}
     spied = Spied()

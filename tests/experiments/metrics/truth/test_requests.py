@@ -16,6 +16,8 @@ from splitbrain.experiments.measure.metrics import columns, measure
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS
 from splitbrain.experiments.measure.recording import Recording, long_history
 
+pytestmark = pytest.mark.costly
+
 OF_REQUESTS = (
     *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "unanswered", "availability"),
     *("in_flight_max", "in_flight_mean", "throughput_ops_s", "retries", "refused_share"),
@@ -84,7 +86,7 @@ def shop(code: str, seed: int) -> dict[str, Any]:
     }  # fmt: skip
 
 
-@pytest.fixture(scope="module", params=[1, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(2, 6))])
+@pytest.fixture(scope="module", params=[1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 6))])
 def ran(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> tuple[Recording, WatchedLoop]:
     code = tmp_path_factory.mktemp("code") / "shop.py"
     code.write_text(CODE)
@@ -157,7 +159,7 @@ def test_every_label_of_the_metrics_of_requests(ran: tuple[Recording, WatchedLoo
     assert {name: found[name] for name in expected} == pytest.approx(expected)
 
 
-@pytest.mark.long
+@pytest.mark.slow
 def test_a_history_that_is_counted_in_its_file_has_the_same_metrics(
     ran: tuple[Recording, WatchedLoop], found: dict[str, Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -177,6 +179,7 @@ def test_calls_and_the_times_of_workers(ran: tuple[Recording, WatchedLoop], foun
     assert (found["calls_made[service=store]"], found["queue_p99_ms[service=store]"]) == (0, None)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("service", [None, "front", "store", "spare"])
 def test_the_load_of_cpus(ran: tuple[Recording, WatchedLoop], found: dict[str, Any], service: str | None) -> None:
     run, loop = ran

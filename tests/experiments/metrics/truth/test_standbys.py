@@ -54,6 +54,7 @@ class Writes:
         return sorted(at_ms - first_ms for first_ms, *others in times if first_ms >= 1000 for at_ms in others)
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize(
     ("standbys", "confirm", "chaos"),
     [

@@ -148,6 +148,7 @@ def test_unique_values_give_the_true_anomalies_of_two_stores_after_a_warm_up_and
         assert metrics[metric] == truths["a"][metric] + truths["b"][metric] > 0
 
 
+@pytest.mark.costly
 @pytest.mark.parametrize("does", ["count", "move", "twice", "reset", "delete"])
 @pytest.mark.parametrize("level", ["repeatable-read", "two-phase-locking"])
 def test_repeated_values_show_no_anomaly_that_the_level_forbids(does, level):
@@ -162,12 +163,14 @@ def test_balances_that_go_up_and_down_give_no_count_and_say_why():
     assert "more than once" in spied.reasons["lost_updates"]
 
 
+@pytest.mark.costly
 def test_the_lost_updates_of_counters_are_the_increments_that_their_highest_values_lack():
     metrics, _, lives = lives_of(scripted("count", "read-committed"))
     written = [pair for one in lives["db"].values() if one.committed for pair in one.writes.items()]
     assert metrics["lost_updates"] == len(written) - sum(dict(sorted(written)).values()) > 0
 
 
+@pytest.mark.costly
 def test_a_row_that_is_deleted_between_two_ranges_is_a_nonrepeatable_read_and_a_phantom():
     metrics, _, lives = lives_of(scripted("delete", "read-committed", duration="300ms"))
     done = [one for one in lives["db"].values() if one.committed]
@@ -207,6 +210,7 @@ def orders_of(lives):
     ]
 
 
+@pytest.mark.costly
 def test_items_are_oversold_in_one_store_by_the_buyers_of_all_its_workloads():
     metrics, _, lives = lives_of(sale("read-committed", warm_up="0s"))
     twice = {name: sum(n - 1 for n in Counter(item for item, _ in orders_of(lives[name])).values()) for name in "ab"}
