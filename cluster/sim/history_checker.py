@@ -67,9 +67,10 @@ class HistoryChecker:
     def _after_handler(self, node: DrivenNode, args: tuple[Any, ...]) -> None:
         if self._unsynced:
             self.check_durable()
-        if node.instant or (mark := node.disk.asked + bool(node.record)) <= node.disk.durable:
+        if node.instant or not node.dirty:
             self._check(node.id, node.actor, args)
         else:
+            mark = node.disk.asked + bool(node.record)
             _, states = self._unsynced.setdefault(node.id, (node, deque()))
             states.append(Unsynced(mark, _copy_of(node.actor), args))
 

@@ -6,7 +6,7 @@ A node is driven by hand against a world that only records, so that each promise
 from typing import Any, ClassVar
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.actors.message import Event, Message, NodeId
@@ -124,6 +124,7 @@ STEPS = st.lists(st.sampled_from(["save", "send", "emit", "handled", "synced"]),
 
 
 @given(STEPS)
+@example(["save", "handled", "save", "send", "synced"])  # on Ray, a sync can end before `carry_out`
 def test_nothing_leaves_before_every_save_asked_for_until_then_is_durable(steps: list[str]) -> None:
     """Against an oracle that counts: each effect bears the number of saves asked for by the end of its handler."""
     world, node = driven()

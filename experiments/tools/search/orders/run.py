@@ -136,8 +136,7 @@ class OrderRun:
         sent.is_pending = False
         self.steps.append(step)
         node.take_message(step.sender, sent.message)
-        if node.effects or node.dirty:
-            node.carry_out()
+        node.carry_out()
         if loop.heap or loop.is_broken:
             self._settle()
 
@@ -152,8 +151,7 @@ class OrderRun:
         self.steps.append(step)
         node.cancel_timer(name)
         node.take_timer(name)
-        if node.effects or node.dirty:
-            node.carry_out()
+        node.carry_out()
         if loop.heap or loop.is_broken:
             self._settle()
 
