@@ -26,7 +26,8 @@ from splitbrain.experiments.define.plan.unfold import unfold
 from splitbrain.experiments.define.revision import REVISION, REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
-from splitbrain.experiments.define.spec.document import Tree, scalar, tree_of
+from splitbrain.experiments.define.spec.document import Tree, tree_of
+from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.latency import HERE, WRITTEN
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
@@ -46,16 +47,6 @@ from splitbrain.experiments.tools.debug.debugger.target import needs_trust
 from splitbrain.experiments.tools.search.counterexample.finding import made_relative, project_around
 
 WIDTH = 110  # columns
-
-
-class _Dumper(yaml.SafeDumper):
-    """Also quotes the texts that only our reader takes for numbers, such as 1e3."""
-
-    def represent_text(self, text: str) -> yaml.ScalarNode:
-        return self.represent_scalar("tag:yaml.org,2002:str", text, style=None if scalar(text) == text else "'")
-
-
-_Dumper.add_representer(str, _Dumper.represent_text)
 
 
 def files_of_run(run: StoredRun, path: Path, *, trust: bool) -> dict[Path, str]:
@@ -117,7 +108,7 @@ def _text(run: StoredRun, document: dict[str, Any]) -> str:
     for key, value in document.items():
         style = None if isinstance(value, dict | list) else False  # None: innermost mappings are on one line
         options: dict[str, Any] = {"sort_keys": False, "width": WIDTH, "allow_unicode": True}
-        lines.append(yaml.dump({key: value}, Dumper=_Dumper, default_flow_style=style, **options))
+        lines.append(yaml.dump({key: value}, Dumper=Dumper, default_flow_style=style, **options))
     return "".join(lines)
 
 

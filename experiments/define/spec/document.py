@@ -26,8 +26,8 @@ TOO_DEEP = f"values are nested more than {MAX_DEPTH} deep, with aliases expanded
 BLANK = "it has no value; write one, or leave the key out (null is the value none)"
 Scalar: TypeAlias = str | int | float | bool | None
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_INTEGER = re.compile(r"[-+]?(?:0|[1-9]\d{0,18})")
-_FLOAT = re.compile(r"[-+]?(?:\d{1,18}\.\d{0,40}|\.\d{1,40}|\d{1,18})(?:[eE][-+]?\d{1,3})?")
+_INTEGER = re.compile(r"[-+]?(?:0|[1-9]\d{0,18})", re.ASCII)
+_FLOAT = re.compile(r"[-+]?(?:\d{1,18}\.\d{0,40}|\.\d{1,40}|\d{1,18})(?:[eE][-+]?\d{1,3})?", re.ASCII)
 HEXADECIMAL_ID = re.compile(r"(?=.{6})\d+e\d+")  # such as the commit 1234e56; 25e3 is a number
 _OCTAL = re.compile(r"[-+]?0\d+")
 _WORDS: dict[str, Scalar] = {

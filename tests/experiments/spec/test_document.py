@@ -6,10 +6,11 @@ from typing import Any
 
 import pytest
 import yaml
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.experiments.define.spec.document import MAX_BYTES, MAX_DEPTH, MAX_VALUES, parse, read_tree, tree_of
+from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 
 WORDS = st.text(alphabet=st.characters(codec="utf-8", categories=("L", "N", "P", "S", "Zs")), max_size=12).map(
@@ -31,10 +32,11 @@ def refused(text: str) -> list[Problem]:
     return list(error.value.problems)
 
 
-@pytest.mark.costly
 @given(MAPPINGS, st.booleans(), st.booleans())
+@example({"a": "1e3", "b": "-.5", "c": "٣"}, False, True)
 def test_what_pyyaml_writes_reads_as_pyyaml_reads_it(value: dict[str, Any], flow: bool, wide: bool) -> None:
-    text = yaml.safe_dump(value, default_flow_style=flow, allow_unicode=wide, sort_keys=False)
+    """With the dumper that writes findings, since PyYAML alone leaves 1e3 unquoted, which is a number in YAML 1.2."""
+    text = yaml.dump(value, Dumper=Dumper, default_flow_style=flow, allow_unicode=wide, sort_keys=False)
     assert parse(text, "f.yaml").plain() == yaml.safe_load(text) == value
 
 
@@ -70,7 +72,7 @@ def test_a_value_of_python_is_a_tree_of_itself(value: Any) -> None:
     [
         ("on", "on"), ("off", "off"), ("yes", "yes"), ("No", "No"), ("y", "y"),
         ("1:30", "1:30"), ("010", "010"), ("0x1F", "0x1F"), ("0o17", "0o17"), ("1_000", "1_000"),
-        ("2001-12-14", "2001-12-14"), (".inf", ".inf"), (".nan", ".nan"), ("=", "="),
+        ("2001-12-14", "2001-12-14"), (".inf", ".inf"), (".nan", ".nan"), ("=", "="), ("٣", "٣"), ("1.٣", "1.٣"),
         ("true", True), ("False", False), ("null", None), ("~", None), ("", None),
         ("0", 0), ("-7", -7), ("1.50", 1.5), ("1e3", 1000.0), ("1234e56", "1234e56"),
         (".5", 0.5), ("'5'", "5"), ('"true"', "true"),

@@ -21,6 +21,7 @@ from splitbrain.experiments.define.plan.code_digest import code_digest, plan_dig
 from splitbrain.experiments.define.plan.file_paths import map_plan_paths
 from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec.document import tree_of
+from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.run.fresh_runs import own_hash_seed
@@ -173,5 +174,7 @@ def _key(key: str, value: Any) -> str:
 
 def _flow(value: Any) -> str:
     """A value in one line."""
-    dumped: str = yaml.safe_dump(value, default_flow_style=True, sort_keys=False, width=1 << 20, allow_unicode=True)
+    dumped: str = yaml.dump(
+        value, Dumper=Dumper, default_flow_style=True, sort_keys=False, width=1 << 20, allow_unicode=True
+    )
     return dumped.removesuffix("\n").removesuffix("\n...")
