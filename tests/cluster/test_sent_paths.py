@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from support.fabrics.shop_project import write_files
+from support.releases import RELEASED
 from support.requirements import skip_without
 
 from splitbrain.cluster.processes.sent_folders import MOST_BYTES, archive_of
@@ -21,7 +22,7 @@ RUN = "20260101-120000-shop-0123abcd/plan.json"
 FOLDERS, FILES = ("a", "b", "runs"), ("c", "a.pem", "é b", "#c", "!c")
 GLOBS = (*FOLDERS, *FILES, "*", "**", "***", "*.pem", "?", "[ab]", "a*", r"\#c", r"\!c")
 TREES = 60
-STORES = sorted((Path(__file__).parents[1] / "released").glob("*/store"))
+STORES = sorted(RELEASED.glob("*/store"))
 
 
 def sent(folder: Path, experiment: object = None) -> set[str]:

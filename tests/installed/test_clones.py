@@ -11,12 +11,12 @@ from support.requirements import require
 
 FILES = (".gitattributes", "Makefile", "setup.cfg", "setup.py")
 LINKS = [path for path in (ROOT / "splitbrain").iterdir() if path.is_symlink()]
-STORED = "tests/released/0000000/store/server.log"
+STORED = "tests/released/0000000/programs/replies.txt"
 
 
 @pytest.fixture
 def clone(tmp_path):
-    """Of a repository with the checkout's build files and links, and a stored file with both line ends."""
+    """Of a repository with the checkout's build files and links, and a release's file with both line ends."""
     require("git")
     origin = tmp_path / "origin"
     for folder in ("splitbrain", STORED.rpartition("/")[0]):

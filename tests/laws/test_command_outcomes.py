@@ -6,12 +6,12 @@ Every drawn step has a name and a time of its own, by which SQL finds its comman
 import json
 import re
 import shutil
-from pathlib import Path
 from random import Random
 
 import pytest
 from support import command
 from support.laws.harm_truth import time_ms
+from support.releases import RELEASED
 
 import splitbrain
 from splitbrain.experiments.pipeline.periods import shown_periods
@@ -179,7 +179,7 @@ def test_a_screen_has_a_refusal_once_and_does_not_call_it_untested(keys, may_fai
 
 @pytest.mark.parametrize("name", ["removal", "repair"])
 def test_a_run_of_a_release_has_its_outcomes(name, tmp_path):
-    (folder,) = (Path(__file__).parents[1] / "released/49eeb5e/store").glob(f"*-released-{name}-*")
+    (folder,) = RELEASED.glob(f"49eeb5e/store/*-released-{name}-*")
     shown = command.splitbrain("show", shutil.copytree(folder, tmp_path / folder.name), store=tmp_path)
     assert re.search(rf"{name[:4]}.* n\d.*\n  done after \d", shown.out), shown.out
 

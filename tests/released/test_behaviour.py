@@ -5,7 +5,7 @@ import lzma
 import re
 
 import pytest
-from support.releases import LAST, LAST_REVISION, RAISE_REVISION, RELEASED, RELEASES, assert_none_lost, observed
+from support.releases import LAST, LAST_REVISION, PACKED, RAISE_REVISION, RELEASES, assert_none_lost, observed
 
 from splitbrain.experiments.define.revision import REVISION
 
@@ -95,4 +95,4 @@ def test_the_main_scenarios_are_recorded():
 
 
 def test_every_release_is_listed():
-    assert {file.parent.name for file in RELEASED.glob("*/store.json")} == set(RELEASES)
+    assert {file.parent.name for file in PACKED.glob("*/store.json")} == set(RELEASES)

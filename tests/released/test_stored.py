@@ -7,14 +7,13 @@ import re
 import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import duckdb
 import pytest
-from support.command import refused
+from support.command import ROOT, refused
 from support.command import splitbrain as called
 from support.real_servers import needs, run_unprivileged
-from support.releases import DIGESTS, FINDINGS, RELEASES, keeps_digest_here, relocated, runs_program
+from support.releases import DIGESTS, FINDINGS, LAST, RELEASED, keeps_digest_here, relocated, runs_program
 from support.toolchains import needs_stepper
 
 import splitbrain
@@ -27,9 +26,7 @@ from splitbrain.experiments.measure.checkers.table import judges_losses
 from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.store.user_code import kept_code
 
-HERE = Path(__file__).parent
-ROOT = HERE.parents[1]
-STORES = sorted(HERE.glob("*/store"))
+STORES = sorted(RELEASED.glob("*/store"))
 EXPECTED = [
     pytest.param(store / name, run, id=name)
     for store in STORES
@@ -44,12 +41,11 @@ CORRECTED = {
     "f9b057fa": {"events-told": "unknown"},  # no order was sent
 }
 """Run id -> the verdicts that its release gave wrongly, as they are today."""
-LAST = HERE / RELEASES[-1]
 UNCHANGED = ("released-bully", "released-raft", "released-groups", "released-rush", "released-shop")
 """Runs of systems that tend to repeat in later revisions."""
 SIMULATED = [
     plan
-    for plan in sorted(HERE.glob("*/store/2*/plan.json"))
+    for plan in sorted(RELEASED.glob("*/store/2*/plan.json"))
     if '"fabric": "sim"' in plan.read_text() and "virtual-server" not in plan.parent.name
 ]
 """Plans that give the same run on any machine. That of a real server depends on its binaries."""
@@ -162,7 +158,7 @@ def test_each_group_opens_with_what_its_release_read(store, request):
 
 
 def test_d2d33dd_has_a_stored_run_of_each_of_its_systems():
-    plans = [splitbrain.load_run(folder).stored.plan for folder in (HERE / "d2d33dd" / "store").glob("2*")]
+    plans = [splitbrain.load_run(folder).stored.plan for folder in (RELEASED / "d2d33dd" / "store").glob("2*")]
     assert len({part.system.name for plan in plans for part in plan.parts} & set(SYSTEMS)) == 46
 
 
@@ -245,7 +241,7 @@ def test_a_plan_runs_again_and_says_if_it_differs(plan, tmp_path):
 @pytest.mark.ray
 @needs("redis-server")
 def test_a_plan_of_a_real_server_runs_again(tmp_path):
-    shutil.copy(next(HERE.glob("3bfab59/store/*-redis-*/plan.json")), tmp_path)
+    shutil.copy(next(RELEASED.glob("3bfab59/store/*-redis-*/plan.json")), tmp_path)
     said = run_unprivileged("run", "plan.json", folder=tmp_path)
     assert said.code == 0, said
 
@@ -285,14 +281,14 @@ def test_a_counterexample_fails_in_the_same_way_or_is_not_called_fixed(file, tmp
 
 
 def test_a_play_that_was_saved_as_a_plan_runs_again(tmp_path):
-    (play,) = HERE.glob("3bfab59/store/played/*.json")
+    (play,) = RELEASED.glob("3bfab59/store/played/*.json")
     (run,) = command("run", play, "--json", store=tmp_path, codes=(0, 1)).document["runs"]
     assert says(MAY_DIFFER, run)
 
 
 @pytest.mark.costly
 def test_a_counterexample_beside_a_test_does_not_pass_silently(tmp_path):
-    folder = shutil.copytree(HERE / "3bfab59/programs/payments", tmp_path / "payments")
+    folder = shutil.copytree(RELEASED / "3bfab59/programs/payments", tmp_path / "payments")
     (saved,) = folder.glob("counterexamples/**/*.yaml")
     before = saved.read_text()
     words = [sys.executable, "-m", "pytest", "--color=no", "payments_tests.py"]
@@ -346,7 +342,7 @@ def test_a_run_and_its_repetition_by_today_have_the_same_figures(store):
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("store", [HERE / "4e8ac39/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "4e8ac39/store"], indirect=True, ids=release)
 def test_a_group_with_variants_and_seeds_is_shown_and_compared(store, tmp_path):
     runs = [splitbrain.load_run(folder).stored for folder in store.glob("*-released-users-*")]
     (group,) = {run.origin.group for run in runs}
@@ -358,7 +354,7 @@ def test_a_group_with_variants_and_seeds_is_shown_and_compared(store, tmp_path):
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("store", [HERE / name / "store" for name in WITHOUT_SERVERS], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / name / "store" for name in WITHOUT_SERVERS], indirect=True, ids=release)
 def test_old_histories_have_no_servers_also_beside_new_ones(store):
     def runs_with_servers():
         query = "SELECT count(DISTINCT run) AS runs FROM history WHERE server IS NOT NULL"
@@ -371,7 +367,7 @@ def test_old_histories_have_no_servers_also_beside_new_ones(store):
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("store", [HERE / "8cb6d9d/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "8cb6d9d/store"], indirect=True, ids=release)
 def test_a_group_with_scenarios_is_shown_as_its_table(store):
     table = command("show", "released-failover", store=store).out
     assert re.search(r"down +outage for 1\.1 s +outage for 1 s\n( +\(14 failed\);){2}", table), table
@@ -379,7 +375,7 @@ def test_a_group_with_scenarios_is_shown_as_its_table(store):
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("store", [HERE / "90b72ae/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "90b72ae/store"], indirect=True, ids=release)
 @pytest.mark.parametrize(("group", "runs"), [("released-harms", 6), ("s06b1a85c", 4)], ids=["scenarios", "sweep"])
 def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
     assert len(command("show", group, "--json", store=store).document["runs"]) == runs
@@ -398,14 +394,14 @@ def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
     ],
 )
 def test_a_run_keeps_the_worst_harm_that_its_release_showed(run_id, kind, text, tmp_path):
-    (folder,) = shutil.copytree(HERE / "90b72ae/store", tmp_path / "store").glob(f"*-{run_id}")
+    (folder,) = shutil.copytree(RELEASED / "90b72ae/store", tmp_path / "store").glob(f"*-{run_id}")
     stored = json.loads((folder / "summary.json").read_text())["impact"]["harms"][0]
     worst = splitbrain.load_run(folder).harms[0]
     assert (stored["kind"], worst.kind, worst.text) == (kind, kind, text)
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("store", [HERE / "ef2f991/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "ef2f991/store"], indirect=True, ids=release)
 @pytest.mark.parametrize(
     ("name", "group", "runs"),
     [("released-racks", "g46a31e11", 3), ("se044975a", "se044975a-2", 2), ("released-sweep~1", "se044975a", 2)],
@@ -418,13 +414,13 @@ def test_a_name_leads_to_the_same_finished_group(store, name, group, runs, tmp_p
     command("report", name, "--out", tmp_path / "page.html", store=store)
 
 
-@pytest.mark.parametrize("store", [HERE / "49eeb5e/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "49eeb5e/store"], indirect=True, ids=release)
 def test_a_store_with_the_cache_of_a_release_gives_its_table_of_designs(store):
     rows = command("compare", "released-disks", "--json", store=store).document["table"]["rows"]
     medians = {row["settings"]["cluster.fsync"]: row["values"]["latency_p50_ms"] for row in rows}
     assert medians == {"1ms": 2.5889, "5ms": 10.601401, "20ms": 43.131841}
 
 
-@pytest.mark.parametrize("store", [HERE / "ec6ae12/store"], indirect=True, ids=release)
+@pytest.mark.parametrize("store", [RELEASED / "ec6ae12/store"], indirect=True, ids=release)
 def test_a_run_keeps_the_words_of_a_users_fault(store):
     assert "n1 muted" in command("show", "released-mute", store=store).out

@@ -1,10 +1,14 @@
-"""The runs, findings and recorded facts in `tests/released`."""
+"""The runs, findings and recorded facts in `tests/released`. Only this module knows that the stores are packed."""
 
+import atexit
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
+import tarfile
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -12,7 +16,7 @@ from support.command import ROOT
 
 from splitbrain.actors.removed_settings import ALWAYS
 
-RELEASED = ROOT / "tests" / "released"
+PACKED = ROOT / "tests" / "released"
 RELEASES = (
     "8c98307",
     "d2d33dd",
@@ -27,13 +31,37 @@ RELEASES = (
     "22c26c8",
 )
 """Oldest first."""
+
+
+def unpacked() -> Path:
+    """A copy of each release's folder, with its archives unpacked.
+
+    Each process makes its own, so none sees a half-made copy, or one that an earlier run of the tests has changed.
+    """
+    folder = Path(tempfile.mkdtemp(prefix="splitbrain-releases-")).resolve()
+    atexit.register(remove_copy, folder, os.getpid())
+    for release in RELEASES:
+        shutil.copytree(PACKED / release, folder / release, ignore=shutil.ignore_patterns("*.tar.xz"))
+        for file in (PACKED / release).glob("*.tar.xz"):
+            with tarfile.open(file) as archive:
+                archive.extractall(folder / release, filter="data")
+    return folder
+
+
+def remove_copy(folder: Path, owner: int) -> None:
+    if os.getpid() == owner:  # a fork inherits the functions of `atexit`
+        shutil.rmtree(folder)
+
+
+RELEASED = unpacked()
+"""Has a folder for each release. All tests of a process share it, so copy a store before a command writes to it."""
 MADE_IN = "/tmp/release"  # the path that a release's folder had when its runs were made
 FINDINGS = sorted(
     path
     for pattern in ("*/store/found/**/*.yaml", "*/store/played/*.yaml", "*/programs/*/counterexamples/**/*.yaml")
     for path in RELEASED.glob(pattern)
 )
-DIGESTS = {RELEASED / path: digest for path, digest in json.loads((RELEASED / "digests.json").read_text()).items()}
+DIGESTS = {RELEASED / path: digest for path, digest in json.loads((PACKED / "digests.json").read_text()).items()}
 """A run or finding -> today's digest, if it recorded none or its system was corrected since."""
 LAST = RELEASED / RELEASES[-1]
 LAST_REVISION = max(json.loads(plan.read_text())["defaults"] for plan in LAST.glob("store/*/plan.json"))
@@ -51,7 +79,7 @@ INCIDENTAL = re.compile(
 
 def observed(scenario, folder):
     """Step -> today's facts. It runs in a process of its own, as it did when the facts were recorded."""
-    command, env = [sys.executable, RELEASED / "observe.py"], {"PYTHONPATH": str(ROOT), "PATH": os.environ["PATH"]}
+    command, env = [sys.executable, PACKED / "observe.py"], {"PYTHONPATH": str(ROOT), "PATH": os.environ["PATH"]}
     subprocess.run(command, input=scenario, cwd=folder, env=env, text=True, check=True)
     return {step: set(facts) for step, facts in json.loads((folder / "observed.json").read_text()).items()}
 
@@ -73,7 +101,7 @@ def assert_none_lost(lost, advice=""):
 
 
 def relocated(file: Path, folder: Path) -> Path:
-    """A file of a release; or its copy in `folder`, if the paths in it must lead into this checkout."""
+    """A file of a release; or its copy in `folder`, if the paths in it must lead to the release's programs."""
     if MADE_IN not in (text := file.read_text()):
         return file
     release = RELEASED / file.relative_to(RELEASED).parts[0]

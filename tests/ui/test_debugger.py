@@ -10,6 +10,7 @@ import pytest
 from playwright.sync_api import expect
 from support.command import ROOT, ended, refused, splitbrain, start
 from support.debugging import FORGETFUL, RAFT, written
+from support.releases import RELEASED
 from support.waiting import PATIENCE_S, until
 
 expect.set_options(timeout=PATIENCE_S * 1000)
@@ -122,7 +123,7 @@ def test_the_command_opens_a_file_and_ends_its_endless_handler(endless, tmp_path
 
 def test_a_target_without_steps_is_refused_before_serving(tmp_path):
     assert "target.yaml:4: system" in refused(splitbrain("ui", written(tmp_path, RAFT | {"system": "rafts"})))
-    assert "ran on Ray" in refused(splitbrain("ui", next(ROOT.glob("tests/released/8c98307/store/*-ray-*"))))
+    assert "ran on Ray" in refused(splitbrain("ui", next(RELEASED.glob("8c98307/store/*-ray-*"))))
 
 
 @pytest.mark.parametrize("query", ["file=../target.yaml", "file=link.yaml", "target=target.yaml", "run=..", ""])

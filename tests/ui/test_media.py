@@ -4,14 +4,15 @@ import shutil
 
 import pytest
 from msgspec.structs import replace
-from support.command import ROOT, SMALL, splitbrain, write
+from support.command import SMALL, splitbrain, write
+from support.releases import RELEASED
 
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.run import runner
 
 pytestmark = pytest.mark.costly
 
-RELEASED = ROOT / "tests" / "released" / "3bfab59" / "store"
+OLD_STORE = RELEASED / "3bfab59" / "store"
 PAPER_PX = 980  # the printable width of a sheet that lies on its side
 LISTS = ["/?by=run", "/?by=variant", "/?by=group", "/activity", "/findings"]
 WIDE = "&".join(f"metric={name}" for name in ("availability", "elections", "throughput_ops_s", "latency_p50_ms"))
@@ -31,8 +32,8 @@ def mixed(swept_once, tmp_path_factory):
     folder = tmp_path_factory.mktemp("mixed")
     store = shutil.copytree(swept_once, folder / "runs")
     (store / entries(store)[0].folder / "summary.json").write_text("damaged")
-    [on_ray] = RELEASED.glob("*-ray-*")
-    for released in (on_ray, RELEASED / "found"):
+    [on_ray] = OLD_STORE.glob("*-ray-*")
+    for released in (on_ray, OLD_STORE / "found"):
         shutil.copytree(released, store / released.name)
     run_plan = runner.run_plan
     with pytest.MonkeyPatch.context() as patch:

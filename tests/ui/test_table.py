@@ -3,10 +3,10 @@
 import html
 import re
 import shutil
-from pathlib import Path
 
 import pytest
 from support.command import SMALL, ended, splitbrain, start, write
+from support.releases import RELEASED
 
 from splitbrain.experiments.results.store import checksums
 from splitbrain.experiments.results.store.index import Entry, entries
@@ -282,7 +282,7 @@ def test_own_metrics_are_shown_and_no_own_code_is_executed(client_of, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("release", ["8c98307", pytest.param("d2d33dd", marks=pytest.mark.slow)])
 def test_runs_of_releases_are_shown(client_of, swept, release):
-    shutil.copytree(Path(__file__).parents[1] / "released" / release / "store", swept, dirs_exist_ok=True)
+    shutil.copytree(RELEASED / release / "store", swept, dirs_exist_ok=True)
     client = client_of(swept)
     assert not listed(client, result="unreadable")
     for run in (old := listed(client, q="released")):

@@ -1,4 +1,4 @@
-"""Unfinished work of another release starts anew. A release made the store in this folder, from the files beside it."""
+"""Unfinished work of another release starts anew. A release made the store from the two files in this folder."""
 
 import shutil
 from pathlib import Path
@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from support.command import splitbrain
 from support.interrupted import as_if_never_run
+from support.releases import RELEASED
 
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.results.opening import find_runs, open_run
@@ -21,7 +22,7 @@ NOT_REUSED = "is not reused: another release of splitbrain began it"
 
 @pytest.fixture
 def store(tmp_path):
-    return shutil.copytree(HERE / "ec6ae12", tmp_path / "runs")
+    return shutil.copytree(RELEASED / "ec6ae12" / "unfinished", tmp_path / "runs")
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from typing import NamedTuple
 import pytest
 from support.command import splitbrain, write
 from support.outside.real_prometheus import Prometheus, backfill, prometheus
+from support.releases import RELEASED
 
 import splitbrain as door
 from splitbrain.experiments.results.meters.families import FAMILIES
@@ -158,7 +159,7 @@ def test_a_run_whose_own_class_is_gone_is_exported_from_its_data(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The first release kept no copy of it."""
-    (stored,) = (Path(__file__).parents[2] / "released" / "8c98307" / "store").glob("*-released-store-*")
+    (stored,) = RELEASED.glob("8c98307/store/*-released-store-*")
     run = shutil.copytree(stored, tmp_path / "runs" / stored.name)
     monkeypatch.chdir(tmp_path)  # its file is named from the repository's folder on
     assert splitbrain("prometheus", run, "--out", "run.om").code == 0

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import structs
+from support.releases import RELEASED
 from support.stores.traced_runs import FAULTS, RAFT, Run, simulated, traced
 
 import splitbrain as door
@@ -227,7 +228,7 @@ class Web(Service):
 
 
 def test_a_run_that_was_recorded_with_its_inputs_has_its_messages_too() -> None:
-    (flight,) = (Path(__file__).parents[2] / "released" / "d2d33dd" / "store").glob("*-ray-standby-*")
+    (flight,) = RELEASED.glob("d2d33dd/store/*-ray-standby-*")
     found = [one for one in traced(list(trace_items(open_run(flight)))) if one.span.kind == "operation"]
     assert len(found) > 50
     assert all(one.whole for one in found)

@@ -2,15 +2,14 @@
 
 import shutil
 from itertools import pairwise
-from pathlib import Path
 
 import pytest
 from support.command import ended, splitbrain, start, write
 from support.laws.periods import interrupting
+from support.releases import RELEASED
 
 pytestmark = pytest.mark.costly
 
-RELEASED = Path(__file__).parents[2] / "released" / "22c26c8" / "store"
 PAPER_PX = 703  # between the margins of A4
 FILTER = "cluster.fsync < 5ms AND system.raft.election_timeout < 200ms"
 OUTAGE = """\
@@ -83,7 +82,7 @@ class Pages:
             case "filtered":
                 return self.store_of("sweep", SWEEP), "@last-group", "--where", FILTER
             case "ray":
-                (run,) = RELEASED.glob("*-released-ray-*")
+                (run,) = RELEASED.glob("22c26c8/store/*-released-ray-*")
                 shutil.copytree(run, self.folder / kind / run.name)
                 return self.folder / kind, "@last"
             case "interrupted":

@@ -8,6 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from support.command import splitbrain, write
+from support.releases import RELEASED
 from support.stores.chart_areas import heights
 from support.stores.made_runs import EXPERIMENT, made_run
 
@@ -32,7 +33,6 @@ from splitbrain.experiments.views.report.scene import scene
 pytestmark = pytest.mark.costly
 
 SECOND = 10**9
-RELEASED = Path(__file__).parents[2] / "released"
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
 CUT = """\
 name: cut

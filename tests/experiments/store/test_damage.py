@@ -11,6 +11,7 @@ import duckdb
 import pytest
 from support.command import SMALL, Said, splitbrain, write
 from support.interrupted import as_if_never_run
+from support.releases import RELEASED
 from support.requirements import skip_without
 from support.stores.damage import flip, without_checksums
 
@@ -30,7 +31,6 @@ from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts
 from splitbrain.experiments.tools.search.hunt import saved_progress
 from splitbrain.experiments.tools.search.hunt.progress import Progress
 
-RELEASED = Path(__file__).parents[2] / "released"
 PLAN, SUMMARY = "plan.json", "summary.json"
 
 

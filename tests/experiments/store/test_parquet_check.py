@@ -8,12 +8,12 @@ import duckdb
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
+from support.releases import RELEASED
 from support.stores.damage import flip
 
 from splitbrain.experiments.results.store import parquet_check, parquet_seal, tables
 from splitbrain.experiments.results.store.parquet_check import METADATA, OTHER_COLUMNS, damage_of
 
-RELEASED = Path(__file__).parents[2] / "released"
 COLUMNS = {"number": "BIGINT", "text": "VARCHAR"}
 OLD_COLUMNS = {name: kind for name, kind in tables.HISTORY_COLUMNS.items() if name != "server"}
 
