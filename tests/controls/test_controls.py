@@ -26,6 +26,7 @@ from support.controls.stores import (
     UNREPLICATED,
 )
 from support.real_servers import needs
+from support.search import sized
 from support.toolchains import needs_stepper
 
 import splitbrain
@@ -241,6 +242,7 @@ def test_a_few_seeds(row, bug):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(every=54)  # test_a_few_seeds has all cases
 @pytest.mark.parametrize(("row", "bug"), CASES)
 def test_twenty_seeds(row, bug):
     verdicts = [simulated_verdict(row, bug, seed) for seed in range(20)]
@@ -250,10 +252,41 @@ def test_twenty_seeds(row, bug):
         assert verdicts.count(False) >= 19
 
 
+REAL_BUGS = {  # each workload, checker and bug that a real server can have, at least once
+    "register-cas": APPLIES_FAILED,
+    "append": TWICE,
+    "set": UNREPLICATED,
+    "list-append": BLIND,
+    "rw-register-final": DROPS,
+    "predicate": CONFUSES,
+    "bank": BLIND,
+    "queue": TWICE,
+    "total-queue": APPLIES_REFUSED,
+    "carts": DROPS,
+    "kafka": CONFUSES,
+    "ledger": APPLIES_REFUSED,
+    "messages": DROPS,
+    "orders": TWICE,
+    "transfers": UNREPLICATED,
+    "calls": MUTE,
+}
+ALL_REAL_CASES = [case for case in CASES if has_real_server(case.values[0])]
+REAL_CASES = [
+    pytest.param(TABLE[name], bug, id=f"{name}-{bug}") for name, broken in REAL_BUGS.items() for bug in (RIGHT, broken)
+]
+
+
+def test_the_cases_on_real_servers_have_every_workload_checker_and_bug():
+    def features(cases):
+        return {feature for row, bug in (case.values for case in cases) for feature in (row.workload, row.check, bug)}
+
+    assert features(REAL_CASES) == features(ALL_REAL_CASES)
+
+
 @needs()
 @pytest.mark.ray
 @pytest.mark.slow
-@pytest.mark.parametrize(("row", "bug"), [case for case in CASES if has_real_server(case.values[0])])
+@pytest.mark.parametrize(("row", "bug"), sized(REAL_CASES, search=ALL_REAL_CASES))
 def test_a_real_server(row, bug, tmp_path):
     document = experiment(row, bug, is_real=True)
     verdicts = splitbrain.run(document, store=tmp_path).runs[0].verdicts
