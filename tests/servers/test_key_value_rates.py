@@ -1,13 +1,11 @@
-"""How often runs of real etcd and Redis end as they should. Each test takes about a quarter of an hour."""
-
-import secrets
+"""How often runs of real etcd and Redis end as they should. In a search, each test takes about a quarter of an hour."""
 
 import pytest
+from support.real_runs import assert_at_most_one_seed_fails, runs_of
 from support.real_servers import needs
+from support.search import sized
 
-import splitbrain
-
-pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(sized(900, search=3600))]
 
 RANDOM_FAULTS = """\
 name: random-faults
@@ -35,22 +33,16 @@ check: [linearizable, election-safety]
 """
 
 
-def runs_of(experiment, tmp_path, repeat):
-    """New seeds each time, because no seed repeats a run of real servers anyway."""
-    return splitbrain.run(experiment, seed=secrets.randbelow(1_000_000), repeat=repeat, store=tmp_path / "runs").runs
-
-
 @pytest.mark.parametrize(
     "experiment",
     [pytest.param("real-etcd", marks=needs("etcd")), pytest.param("real-redis-failover", marks=needs("redis"))],
 )
-def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
-    runs = runs_of(experiment, tmp_path, 20)
-    assert len(runs) == 40
-    assert len({run.stored.plan.seed for run in runs if not run.ok}) <= 1
+def test_a_file_of_the_catalogue_fails_with_at_most_one_seed(tmp_path, experiment):
+    assert_at_most_one_seed_fails(experiment, tmp_path, seeds=sized(2, search=20))
 
 
 @needs("etcd")
 def test_etcd_is_never_accused_under_random_faults(tmp_path):
     (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
-    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 30)] == [True] * 30
+    repeat = sized(4, search=30)
+    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, repeat)] == [True] * repeat

@@ -1,9 +1,9 @@
 """Real PostgreSQL, as a user runs it."""
 
-import secrets
-
 import pytest
+from support.real_runs import assert_at_most_one_seed_fails, runs_of
 from support.real_servers import needs, run_unprivileged
+from support.search import sized
 
 import splitbrain
 
@@ -51,18 +51,11 @@ def test_a_synchronous_standby_takes_over_with_every_commit(tmp_path):
     assert said.code == 0, said.out + said.err
 
 
-def runs_of(experiment, tmp_path, repeat):
-    """New seeds each time, because no seed repeats a run of real servers anyway."""
-    return splitbrain.run(experiment, seed=secrets.randbelow(1_000_000), repeat=repeat, store=tmp_path / "runs").runs
-
-
 @pytest.mark.slow
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(sized(900, search=3600))
 @pytest.mark.parametrize("experiment", ["real-postgres-failover", "real-postgres-isolation"])
-def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
-    runs = runs_of(experiment, tmp_path, 20)
-    assert len(runs) >= 40
-    assert len({run.stored.plan.seed for run in runs if not run.ok}) <= 1
+def test_a_file_of_the_catalogue_fails_with_at_most_one_seed(tmp_path, experiment):
+    assert_at_most_one_seed_fails(experiment, tmp_path, seeds=sized(2, search=20))
 
 
 @pytest.mark.slow
@@ -73,10 +66,11 @@ def test_the_emulator_shows_the_same_effects(tmp_path, experiment):
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(sized(900, search=3600))
 def test_synchronous_replication_loses_nothing_under_random_faults(tmp_path):
     (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
-    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 10)] == [True] * 10
+    repeat = sized(2, search=10)
+    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, repeat)] == [True] * repeat
 
 
 @pytest.mark.slow

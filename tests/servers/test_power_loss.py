@@ -5,6 +5,7 @@ import secrets
 import pytest
 from support.real_servers import needs, run_unprivileged
 from support.requirements import skip_without
+from support.search import sized
 
 import splitbrain
 
@@ -15,6 +16,7 @@ SAFE = {  # the number of servers, and the settings; Redis is alone, since its f
     "redis": (1, {"appendfsync": "always"}),
     "postgres": (2, {"replication": "synchronous", "failover_after": "500ms"}),
 }
+BATCH = sized(2, search=5)  # runs of one case
 
 
 def runs_of(folder, nodes, system, chaos, duration, **options):
@@ -50,9 +52,9 @@ def test_a_crash_keeps_what_a_loss_of_power_takes_even_from_a_killed_server(ray_
 
 
 @pytest.mark.parametrize("system", [pytest.param(name, marks=needs(name)) for name in SAFE])
-@pytest.mark.parametrize("batch", range(6))
+@pytest.mark.parametrize("batch", range(sized(1, search=6)))
 def test_a_safe_server_is_never_accused_under_random_losses_of_power(ray_session, tmp_path, system, batch):
-    """Thirty runs of each. New seeds each time, because no seed repeats a run of real servers anyway."""
+    """A search has thirty runs of each. The seeds are new, because no seed repeats a run of real servers anyway."""
     nodes, settings = SAFE[system]
     torn = {"power_loss": {"nodes": "all", "lose": "part"}, "during": "sync", "allow_empty": True}
     chaos = [
@@ -60,7 +62,7 @@ def test_a_safe_server_is_never_accused_under_random_losses_of_power(ray_session
         {"at": "500ms..3s", **torn, "for": "200ms"},
         {"at": "4s..6s", "power_loss": {"nodes": "all"}, "for": "200ms"},
     ]
-    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=secrets.randbelow(1_000_000), repeat=5)
+    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=secrets.randbelow(1_000_000), repeat=BATCH)
     assert all(run.recording().faults for run in runs)
     assert [verdict.reason for run in runs for verdict in run.verdicts.values() if verdict.valid is not True] == []
 
@@ -69,9 +71,9 @@ def test_a_safe_server_is_never_accused_under_random_losses_of_power(ray_session
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("system", [pytest.param(name, marks=needs(name)) for name in SAFE])
 @pytest.mark.parametrize("dirsync", [True, False])
-@pytest.mark.parametrize("batch", range(3))
+@pytest.mark.parametrize("batch", range(sized(1, search=3)))
 def test_a_safe_server_is_never_accused_after_failed_syncs_or_lost_names(tmp_path, system, dirsync, batch):
-    """Thirty runs of each, in virtual time."""
+    """In virtual time. A search has thirty runs of each."""
     nodes, settings = SAFE[system]
     chaos = [
         {"at": "300ms..800ms", "failed_fsync": {"nodes": "random"}, "for": "50ms..600ms"},
@@ -81,6 +83,6 @@ def test_a_safe_server_is_never_accused_after_failed_syncs_or_lost_names(tmp_pat
         {"at": "5s..6500ms", "power_loss": {"nodes": "all"}, "for": "200ms"},
     ]
     settings = settings | {"clock": "virtual", "dirsync": dirsync}
-    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=1 + 5 * batch, repeat=5)
+    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=1 + BATCH * batch, repeat=BATCH)
     assert [verdict.reason for run in runs for verdict in run.verdicts.values() if verdict.valid is False] == []
     assert any(run.verdicts["set"].valid is True for run in runs)

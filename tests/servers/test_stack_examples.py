@@ -5,6 +5,7 @@ import subprocess
 import pytest
 from support.command import splitbrain
 from support.real_servers import needs, run_unprivileged
+from support.search import sized
 
 
 @pytest.mark.slow
@@ -28,5 +29,6 @@ def test_a_copy_meets_the_expectations_of_the_bug_and_of_the_fix(tmp_path, name)
 def test_the_go_store_shows_its_bug_and_the_fix(tmp_path):
     assert splitbrain("new", tmp_path / "mine", "--from", "real-hashicorp-raft").code == 0
     subprocess.run(["go", "build", "-C", "raft_store"], cwd=tmp_path, check=True)
-    said = run_unprivileged("run", "mine.yaml", "--set", "repeat=3", "--jobs", 1, folder=tmp_path)
-    assert (said.code, "6 of 6 runs ok" in said.out) == (0, True), said.out + said.err
+    repeat = sized(1, search=3)
+    said = run_unprivileged("run", "mine.yaml", "--set", f"repeat={repeat}", "--jobs", 1, folder=tmp_path)
+    assert (said.code, f"{2 * repeat} of {2 * repeat} runs ok" in said.out) == (0, True), said.out + said.err

@@ -4,6 +4,7 @@ import json
 
 import pytest
 from support.real_servers import needs, run_unprivileged
+from support.search import sized
 from support.shell_servers import SERVE, write_experiment
 
 from splitbrain.experiments.define.spec.finding_header import header_of
@@ -135,6 +136,7 @@ def test_a_call_that_is_not_emulated_is_no_finding(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(every=2)  # test_hunt_of_real_servers.py finds etcd's stale reads too
 @pytest.mark.parametrize(
     ("system", "settings", "keys"),
     [
@@ -154,7 +156,7 @@ def test_a_hunt_finds_and_shrinks_lost_writes_and_stale_reads(tmp_path, system, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first_seed", [0, 5, 10, 15])
+@pytest.mark.parametrize("first_seed", sized([0], search=[0, 5, 10, 15]))
 @pytest.mark.parametrize(
     ("system", "settings", "keys"),
     [
@@ -163,6 +165,7 @@ def test_a_hunt_finds_and_shrinks_lost_writes_and_stale_reads(tmp_path, system, 
     ],
 )
 def test_a_hunt_does_not_accuse_a_right_server(tmp_path, system, settings, keys, first_seed):
-    result = hunt(cluster_of(tmp_path, system, settings, keys), "--seed", first_seed, "--runs", "5", code=0).document
-    assert result["faults"] >= result["runs"] == 5
+    runs = sized(2, search=5)
+    result = hunt(cluster_of(tmp_path, system, settings, keys), "--seed", first_seed, "--runs", runs, code=0).document
+    assert result["faults"] >= result["runs"] == runs
     assert not result["never_judged"]
