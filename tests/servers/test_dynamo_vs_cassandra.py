@@ -23,7 +23,7 @@ def test_the_model_differs_from_cassandra_only_where_the_manual_says(tmp_path, l
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(0)
+@pytest.mark.sampled(every=8)  # one case at each level
 @skip_without("virtual-servers", "java", "cassandra")
 @pytest.mark.parametrize("case", read_measured())
 def test_cassandra_has_the_measured_outcomes(tmp_path, case):

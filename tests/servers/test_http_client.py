@@ -13,9 +13,10 @@ from unittest.mock import patch
 from urllib.parse import parse_qsl, unquote, urlsplit
 
 import pytest
-from hypothesis import example, given
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.requirements import skip_without
+from support.search import sized
 
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.real.agent_messages import HttpResult, Invocation
@@ -149,6 +150,7 @@ ODD_HEADERS = (b"X Y: z", b"X-Y : z", b"X(Y): \xff", b"X: a\r\n Content-Length: 
     ],
     ids=["none", "length", "identity", "identity-and-length", "two-headers", "two-codings"],
 )
+@settings(max_examples=sized(25, search=100))
 @given(odd=st.lists(st.sampled_from(ODD_HEADERS), max_size=3), data=st.data())
 def test_a_reply_that_breaks_the_rfc_is_read_as_curl_reads_it(server, framing, body, odd, data):
     interim = data.draw(st.sampled_from([[], [b"HTTP/1.1 103 X", *odd, b""]]))

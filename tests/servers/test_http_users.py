@@ -14,7 +14,8 @@ pytestmark = [pytest.mark.slow, needs("virtual-servers")]
 KILL = {"at": "1s", "kill": {"nodes": "n1"}, "for": "2s"}
 DEPLOY = {"at": "1s", "rolling_restart": {"nodes": "n1", "down": "500ms"}}
 OPEN, CLOSED = {"rate": "150/s"}, {"clients": 4}
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
+ON_RAY = [pytest.mark.ray, pytest.mark.timeout(300), pytest.mark.sampled(every=3)]
+CLOCKS = ["virtual", pytest.param("real", marks=ON_RAY)]
 
 
 def run(folder, style, *, nodes, workload, chaos=(), duration="3s", **settings):
@@ -48,7 +49,8 @@ def shares_during_kill(rows):
     return {error: count / errors.total() for error, count in errors.items()}
 
 
-@pytest.mark.parametrize(("nodes", "load"), [(1, OPEN), (2, OPEN), (3, OPEN), (2, CLOSED)])
+@pytest.mark.sampled(every=3)  # an open and a closed loop
+@pytest.mark.parametrize(("nodes", "load"), [(3, OPEN), (2, OPEN), (1, OPEN), (2, CLOSED)])
 def test_a_dead_server_costs_its_share_of_the_requests(tmp_path, nodes, load):
     shares = shares_during_kill(
         run(

@@ -12,6 +12,7 @@ import pytest
 from support.images import add_file, add_programs, written_bundle
 from support.real_servers import HOSTS, needs, run_unprivileged
 from support.requirements import skip_without
+from support.search import sized
 from support.shell_servers import write_experiment
 from support.waiting import until
 from support.witnessed_run import server, witness
@@ -197,7 +198,7 @@ def generate_tree(root, rng):
 
 @pytest.mark.sampled(every=12)
 @on_both_clocks
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(sized(2, search=6)))
 def test_all_files_are_visible_and_only_those_in_volumes_can_change(in_node, bundle, seed):
     rng = random.Random(seed)
     folders = generate_tree(bundle / "rootfs", rng)
@@ -333,6 +334,7 @@ def test_in_virtual_time_a_loss_of_power_keeps_exactly_the_synced_files(bundle):
 
 @pytest.mark.slow
 @in_virtual_time
+@pytest.mark.sampled(every=3)  # with neither, and with both
 @pytest.mark.parametrize("volumes", [(), ("/etc",)])
 @pytest.mark.parametrize("setup", [None, "$IN_IMAGE cat /data/seed > data/copy"])
 def test_a_wipe_brings_back_the_images_files_on_that_node_alone(bundle, volumes, setup):

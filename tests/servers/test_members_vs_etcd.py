@@ -9,10 +9,12 @@ from support.raft.etcd_cases import (
     reads_failed_by_new_leaders,
 )
 from support.requirements import skip_without
+from support.search import sized
 
 pytestmark = [pytest.mark.slow, skip_without("virtual-servers", "etcd")]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("case", CHANGES)
 def test_a_change_ends_as_in_the_model(tmp_path, case):
     assert_change_ends_as_listed(REAL, case, tmp_path)
@@ -22,6 +24,6 @@ def test_reads_wait_for_the_first_leader_of_a_restarted_server(tmp_path):
     assert reads_failed_by_new_leaders(REAL, tmp_path) == 0
 
 
-@pytest.mark.parametrize("seed", [1, 2, 3])
+@pytest.mark.parametrize("seed", sized([1], search=[1, 2, 3]))
 def test_a_transfer_to_a_dead_server_drops_writes_for_a_second(tmp_path, seed):
     assert_failed_transfer_drops_writes_for_a_second(REAL, tmp_path, seed)

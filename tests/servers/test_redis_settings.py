@@ -5,6 +5,7 @@ import shutil
 
 import pytest
 from support.real_servers import needs
+from support.search import sized
 
 import splitbrain
 
@@ -84,7 +85,7 @@ def log_after_late_primary(tmp_path, clock, late_s):
     return next(tmp_path.glob("runs/*/logs/n1.log")).read_text()
 
 
-@pytest.mark.parametrize("late_s", [2, 6])
+@pytest.mark.parametrize("late_s", sized([6], search=[2, 6]))
 def test_the_first_server_is_the_primary_however_slowly_it_starts(tmp_path, late_s):
     assert "+switch-master" not in log_after_late_primary(tmp_path, "real", late_s)
 

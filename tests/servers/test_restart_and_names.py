@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from support.command import splitbrain as command
 from support.real_servers import needs, run_unprivileged
 from support.requirements import skip_without
+from support.search import sized
 from support.shell_servers import write_experiment
 from support.witnessed_run import SERVE, experiment, server, witness
 
@@ -25,7 +26,7 @@ EXITS_ONCE = f"{COUNT}; test $starts = 1 && sleep 0.5 && echo exit && exit 3; ex
 
 @virtual
 @pytest.mark.slow
-@settings(max_examples=10, deadline=None)
+@settings(max_examples=sized(2, search=10), deadline=None)
 @given(st.sampled_from(["kill", "crash", "pause", "power_loss"]), st.integers(550, 750), st.integers(10, 900))
 @example("pause", 600, 800)
 @example("kill", 600, 50)

@@ -3,6 +3,7 @@
 import pytest
 from support.requirements import skip_without
 from support.restart_wait import without_restart_wait
+from support.search import sized
 from support.witnessed_run import SERVE, experiment, server
 
 import splitbrain
@@ -37,7 +38,7 @@ def without_and_with_wait(*arguments, **keys):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("schedule", SCHEDULES)
-@pytest.mark.parametrize("start_s", [3, 4.7, 9999])
+@pytest.mark.parametrize("start_s", sized([4.7], search=[3, 4.7, 9999]))  # 4.7 s is in time under two schedules
 def test_a_server_passes_exactly_if_it_is_ready_in_time(tmp_path, schedule, start_s):
     chaos, calm_s = SCHEDULES[schedule]
     run = stored(tmp_path, f"sleep {start_s}", chaos)
@@ -63,6 +64,7 @@ def test_the_wait_for_one_server_sees_the_exit_of_another_and_changes_no_metric(
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("schedule", ["rollout", "kill under a delay"])
 @pytest.mark.parametrize(("at_restart", "delay"), [("exit 1", "700ms"), ("exit 1", "3s"), ("sleep 1; exit 1", "100ms")])
 def test_a_crash_loop_fails_wherever_the_end_finds_it(tmp_path, schedule, at_restart, delay):

@@ -24,6 +24,7 @@ def test_only_a_proxy_that_repeats_posts_stores_an_order_twice(tmp_path):
     assert len(reads[-1]) > len(set(reads[-1]))
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("scenario", ["pause@app.app1", "link-cut@app.one/db"])
 def test_the_common_scenarios_find_that_without_a_schedule(scenario, tmp_path):
     command("run", SHOP, "--set", "chaos=[]", "--set", "scenarios=common", "--scenario", scenario, store=tmp_path)

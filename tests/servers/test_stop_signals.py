@@ -25,7 +25,8 @@ class Client(Connection):
     def invoke(self, function, key, value):
         return None
 """
-CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(300)])]
+ON_RAY = [pytest.mark.ray, pytest.mark.timeout(300), pytest.mark.sampled(every=5)]
+CLOCKS = ["virtual", pytest.param("real", marks=ON_RAY)]
 
 
 @skip_without("linux", "bash")
