@@ -76,18 +76,19 @@ def _by_period_and_users(outages: Sequence[_Outage]) -> dict[tuple[RunPeriod, Us
 
 def _stated(period: RunPeriod, users: Users, outages: Sequence[_Outage], requests: Requests) -> Stated:
     """It is of the kind `slow` if none of the requests that waited in it failed."""
-    failed, answers = requests.where(requests.failed > 0), requests.answers
+    failed, waited = requests.where(requests.failed > 0), requests.responses
     spans = sorted({outage.span for outage in outages})
     has_failed = len(failed.due) > 0
-    harmed = failed if has_failed else answers
+    harmed = failed if has_failed else waited
     harm = with_requests(harm_in(period, "failed" if has_failed else "slow", users, spans), period, harmed)
     harm = replace(
         harm,
         share=1.0 if harm.is_of_closed_loop else harm.count / max(1, int(requests.due.sum())),
         is_total=True,
-        waited=int(answers.due.sum()) if has_failed else 0,
+        waited=int(waited.due.sum()) if has_failed else 0,
         lasts_to_end=lasts_to_end(period, outages[-1].last),
     )
+    answers = requests.answers
     if has_failed:  # then the answer that ends the outage may have come as fast as ever
         answers = answers.where(answers.waits_ns >= SLOW_MEDIANS * period.run.usual_p50s_ns(answers))
     return Stated(harm, period, harmed, slow_answers=answers)

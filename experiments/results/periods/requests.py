@@ -67,6 +67,11 @@ class Requests(NamedTuple):
     def answers(self) -> Requests:
         return self.where(self.answered > 0)
 
+    @property
+    def responses(self) -> Requests:
+        """The answers and the refusals. Either ends an outage."""
+        return self.where(self.failed == 0)
+
     def slower_than(self, wait_ms: float) -> Tally:
         return Tally(int(self.due[self.waits_ns > wait_ms * MS].sum()), int(self.due.sum()))
 

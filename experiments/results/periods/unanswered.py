@@ -42,7 +42,7 @@ class Unanswered(NamedTuple):
     lasts_to_end: bool  # of the run
     is_after_heal: bool  # all of it lies after the last fault
     failed: tuple[int, ...]  # in each span of the period; of several runs, only the sum
-    waited: int  # the requests that were answered in the end
+    waited: int  # the requests that got a response in the end
     longest_wait_ms: float | None  # of those, if it is far longer than the outage, as in a backlog
     other_users: tuple[frozenset[UserGroup], ...] = ()  # who had it in place of `users` in some runs
     worst: Worst | None = None  # if these are the numbers of the worst run, and not medians
@@ -135,7 +135,7 @@ def _unanswered_of(period: RunPeriod, all_pieces: PiecesByGroup, groups: Sequenc
     pieces = [piece for of_group in by_group for piece in of_group]
     least_covered_ns = min(sum(piece.length_ns for piece in of_group) for of_group in by_group)
     requests = period.requests.where(period.is_in(pieces))
-    longest_wait_ns = int(requests.answers.waits_ns.max(initial=0))
+    longest_wait_ns = int(requests.responses.waits_ns.max(initial=0))
     longest_outage_ns = max(piece.whole.length_ns for piece in pieces)
     return Unanswered(
         users=frozenset(groups),
@@ -148,7 +148,7 @@ def _unanswered_of(period: RunPeriod, all_pieces: PiecesByGroup, groups: Sequenc
         lasts_to_end=all(lasts_to_end(period, of_group[-1]) for of_group in by_group),
         is_after_heal=all(piece.whole.begin_ns >= period.run.healed_from_ns for piece in pieces),
         failed=period.by_span(requests, requests.failed),
-        waited=int(requests.answered.sum()),
+        waited=int(requests.responses.due.sum()),
         longest_wait_ms=longest_wait_ns / 1e6 if longest_wait_ns >= BACKLOG_FACTOR * longest_outage_ns else None,
     )
 

@@ -19,7 +19,7 @@ OutageKind: TypeAlias = Literal["no_leader", "too_few_replicas", "no_server"]
 CauseKind: TypeAlias = Literal[OutageKind, "saturated", "silent_server", "starting", "lost_messages", "error"]
 SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the start of the run
 
-VERSION = 8  # of the rules for harms; a run whose harms they would change is measured again when it is read
+VERSION = 9  # of the rules for harms; a run whose harms they would change is measured again when it is read
 WITH_HIDDEN_LOSSES = 3  # the last in which one loss could hide another
 NO_ROW = 0  # the `row` of what follows no step; others count from 1, in the order of `Impact.rows`
 MOST_STEP_ROWS = 20
@@ -93,7 +93,7 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     is_total: bool = False  # these users got no answer in `spans_ms`; it is `slow` if all waited that out
     is_overwritten: bool = False  # of `lost`: by a concurrent write, in a store that keeps the last one by design
     is_lower_bound: bool = False  # of `lost`: later writes may hide more
-    waited: int = 0  # of a total outage with failures: the other requests, which were answered after it
+    waited: int = 0  # of a total outage with failures: the other requests, which got a response after it
     acknowledged_by_row: tuple[RowCount, ...] = ()  # of `lost`, in a run with faults: those whose time is known
     row: int = NO_ROW  # that of the step that began its period
     is_of_closed_loop: bool = False

@@ -1,13 +1,13 @@
 """The harms in synthetic evidence, and in odd runs."""
 
 import shutil
-from pathlib import Path
 
 import numpy as np
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
+from support.releases import RELEASED
 from support.stores.made_evidence import impact_of
 
 from splitbrain.experiments.measure.recording.span import Span
@@ -280,6 +280,13 @@ def test_stale_reads_that_thin_out_last_to_the_end():
     assert (harm.count, harm.lasts_to_end) == (is_stale.sum(), True)
 
 
+def test_requests_that_are_refused_after_an_outage_have_waited_in_it():
+    is_held = during(5, 8)
+    run = evidence(DUE_S, np.where(is_held, 8.01 - DUE_S, 0.01), REFUSAL * is_held, faults=[(5, 8)])
+    counts = {(harm.slot, harm.is_total): harm.count for harm in impact_of(run).harms}
+    assert counts == {("slow", True): pytest.approx(is_held.sum(), abs=1), ("refused", False): is_held.sum()}
+
+
 TIMES_S = st.integers(0, 20)
 PARTS = st.tuples(st.integers(0, 60), st.sampled_from([0, 0.01, 0.3, 30]), st.integers(0, 2), st.integers(0, 1))
 
@@ -307,12 +314,27 @@ def odd_runs(draw):
     )
 
 
-@pytest.mark.costly
+def has_requests_within(run, harm):
+    """Whether a request of a harm's users began and ended in one of its spans. No period states their last 150 ms."""
+    rows = run.requests.where(np.isin(run.requests.users, [USERS.index(group) for group in harm.users]))
+    due_ms, ended_ms = rows.due_ns / 1e6, rows.ended_ns / 1e6
+    return any(((begin <= due_ms) & (due_ms < end - 150) & (ended_ms <= end)).any() for begin, end in harm.spans_ms)
+
+
 @given(odd_runs(), st.none() | odd_runs())
+@example(evidence([0, 0.5], 0.3, REFUSAL, span_s=(0, 1), sizes=1_000), None)
+@example(evidence([], 0, is_closed=True), evidence(DUE_S, 0.01, is_closed=True))
+@example(evidence([0, 1.5], 0, TIMEOUT, faults=[(2, 2)], span_s=(0, 3)), None)
 def test_each_harm_of_an_odd_run_has_a_time_and_a_phrase(run, calm):
     impact = impact_of(run, calm)
     for harm in (*impact.harms, *impact.usual_harms):
-        assert harm.is_unknown or (harm.count > 0 and 0 <= harm.share <= 1)
+        if harm.throughput_ops_s is not None:  # the requests that a closed loop did not send can't be counted
+            assert 0 <= harm.throughput_ops_s < harm.usual_throughput_ops_s
+        elif harm.is_total:  # the first step may divide an outage, whose requests may all be in the other part
+            assert harm.count > 0 or not has_requests_within(run if harm in impact.harms else calm or run, harm)
+        else:
+            assert harm.is_unknown or harm.count > 0
+        assert harm.is_unknown or 0 <= harm.share <= 1
         assert all(begin_ms < end_ms for begin_ms, end_ms in harm.spans_ms)
         assert not {"nan", "inf"} & set(harm_text(harm, USERS).split())
 
@@ -333,7 +355,7 @@ def test_each_request_of_an_odd_run_is_counted_once_and_as_usual_only_if_it_is(r
 
 
 def test_the_harms_that_an_earlier_release_stored_are_measured_again(tmp_path):
-    stored = min((Path(__file__).parents[2] / "released/90b72ae/store").glob("*-released-harms-*"))
+    stored = min(RELEASED.glob("90b72ae/store/*-released-harms-*"))
     run = open_run(shutil.copytree(stored, tmp_path / stored.name))
     assert (run.stored_summary.impact.version, run.summary.impact.version) == (1, VERSION)
 

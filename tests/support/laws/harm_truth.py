@@ -33,7 +33,8 @@ def seen_by(run, users, harm):
     for group, own in by_users.items():
         is_compared = run.disturbed_ms < run.history.end_ms and not harm.is_total and harm.share < 1
         least_ms = LONGER * usual_ms.get(group, 0) * is_compared
-        by_users[group] = own._replace(waits_ms=[wait_ms for wait_ms in own.waits_ms if wait_ms > least_ms])
+        waits_ms = own.response_waits_ms if harm.is_total else own.waits_ms  # a refusal may wait out an outage too
+        by_users[group] = own._replace(waits_ms=[wait_ms for wait_ms in waits_ms if wait_ms > least_ms])
     waits_ms = sorted((wait_ms for own in by_users.values() for wait_ms in own.waits_ms), reverse=True)
     return together._replace(waits_ms=waits_ms), by_users
 

@@ -65,6 +65,7 @@ class Seen(NamedTuple):
     refused: int
     stale: int
     waits_ms: list[float]  # of the answers that are no refusals, the longest first
+    response_waits_ms: list[float]  # the same with refusals
     answers: int  # that came in the spans, whenever they were due; a refusal is none
     in_flight: int  # as a span began; these are not among `requests`
     open_at_end: int  # of `requests`, those that still waited as a span ended, and so may count in a later harm
@@ -120,6 +121,7 @@ class History:
                       count(*) FILTER (is_due AND is_refused), count(*) FILTER (is_due AND is_stale),
                       coalesce(list(wait_ms ORDER BY wait_ms DESC)
                                FILTER ((is_due OR is_open) AND answered AND NOT is_refused), []),
+                      coalesce(list(wait_ms ORDER BY wait_ms DESC) FILTER ((is_due OR is_open) AND answered), []),
                       count(*) FILTER (answered AND NOT is_refused AND has_ended),
                       count(*) FILTER (is_open AND NOT is_due),
                       count(*) FILTER (is_due AND is_open_at_end),

@@ -256,10 +256,11 @@ class Cell:
             assert self.truth.end_ns - min(last_ns) < TOGETHER_NS, f"they end at {last_ns}"
         waiting = [request for request in self.requests if any(piece.holds(request, self.spans) for piece in pieces)]
         self._assert_counts([request for request in waiting if request.slot == "failed"], words["counts"] or "0")
+        waited_ns = [request.wait_ns for request in waiting if request.slot != "failed"]
         if words["waited"]:
-            assert int(words["waited"].replace(",", "")) == len(waits_ns(waiting)), f"{len(waits_ns(waiting))} waited"
+            assert int(words["waited"].replace(",", "")) == len(waited_ns), f"{len(waited_ns)} waited"
         if words["wait"]:
-            assert_rounds(max(waits_ns(waiting)), words["wait"], "the longest wait")
+            assert_rounds(max(waited_ns), words["wait"], "the longest wait")
 
     def _assert_error(self, words):
         errors = [request.error or "never sent" for request in self.requests if request.slot == "failed"]
