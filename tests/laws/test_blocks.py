@@ -9,6 +9,7 @@ import re
 import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_faulty_file, draw_further_file, draw_incident_file
+from support.search import sized
 
 from splitbrain.experiments.compare.designs.of_group import compare_designs
 from splitbrain.experiments.compare.designs.table import design_table
@@ -19,7 +20,7 @@ from splitbrain.experiments.views.blocks.lines import block_lines
 from splitbrain.experiments.views.designs.blocks import shown_blocks
 
 DRAWS = (draw_faulty_file, draw_incident_file, draw_further_file)
-FILES = [*range(6), *(pytest.param(number, marks=pytest.mark.slow) for number in range(6, 90))]
+FILES = range(sized(9, search=90))
 WIDTHS = (50, 80, None)
 NUMBER = re.compile(r"(?<![\w.-])\d[\d,]*(?:\.\d+)?(?:%|/s| m?s\b)?")
 

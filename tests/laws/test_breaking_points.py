@@ -6,6 +6,7 @@ from random import Random
 
 import pytest
 from support.command import splitbrain, write
+from support.search import sized
 
 # Each is a step, and the trigger that varies it or the workload.
 TRIGGERS = [
@@ -52,7 +53,7 @@ def unmet_in(document):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", [0, *(pytest.param(number, marks=pytest.mark.slow) for number in range(1, 12))])
+@pytest.mark.parametrize("number", range(sized(len(TRIGGERS), search=12)))
 def test_a_design_passes_where_it_holds_and_fails_where_it_fails(tmp_path, number):
     file, trigger = generated(number)
     path, store = write(tmp_path, json.dumps(file)), tmp_path / "runs"

@@ -7,6 +7,7 @@ from statistics import median
 
 import pytest
 from support.command import splitbrain, write
+from support.search import sized
 
 pytestmark = pytest.mark.costly
 
@@ -65,7 +66,7 @@ def design_of(row, made):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 20))])
+@pytest.mark.parametrize("seed", range(sized(3, search=20)))
 def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(seed, tmp_path, command):
     made = a_week(seed, tmp_path, command)
     document = command("compare", "--since", "1d", "--json").document

@@ -23,6 +23,7 @@ import pytest
 from support.laws.dynamo import under_faults, without_faults
 from support.laws.dynamo_log import with_restarts
 from support.laws.network import LARGE
+from support.search import sized
 
 SAMPLE = range(20)
 
@@ -48,17 +49,17 @@ def test_restarts_reuse_no_dot_and_lose_only_unsynced_writes():
 
 @pytest.mark.slow
 @pytest.mark.parametrize("law", [under_faults, without_faults, with_restarts])
-@pytest.mark.parametrize("first", range(20, 400, 20))
+@pytest.mark.parametrize("first", range(20, sized(30, search=400), 10))
 def test_more_experiments(law, first):
-    for seed in range(first, first + 20):
+    for seed in range(first, first + 10):
         law(seed)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("law", [under_faults, without_faults])
-@pytest.mark.parametrize("first", range(0, 40, 5))
+@pytest.mark.parametrize("first", range(0, sized(4, search=40), 4))
 def test_clusters_that_have_seeds(law, first):
-    for seed in range(first, first + 5):
+    for seed in range(first, first + 4):
         law(seed, sizes=LARGE)
 
 

@@ -14,10 +14,12 @@ from support.laws.harms import (
     step_by_step,
     true,
 )
+from support.search import IS_SEARCH, sized
 from support.systems import SIMULATED
 
 ALL = len(DESIGNS)
 LATER = 30 * ALL  # the seeds from here were first tried after the search was written
+NEEDS_ALL_SEEDS = pytest.mark.skipif(not IS_SEARCH, reason="a few seeds can't show a rate of one in twenty")
 
 
 @pytest.fixture(scope="module")
@@ -49,7 +51,7 @@ def test_harms_of_every_kind_are_true_and_complete(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [*range(0, ALL, 11), *range(LATER, LATER + 2 * ALL, 11)])
+@pytest.mark.parametrize("first", [*range(0, ALL, 11), *sized([], search=range(LATER, LATER + 2 * ALL, 11))])
 def test_harms_are_true_and_complete_on_more_files(first, store):
     """The faults of eleven files may fail too few requests to judge, so further files follow until some do."""
     for law in (true, complete):
@@ -77,7 +79,7 @@ def test_harms_and_strips_have_what_the_cells_state(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, ALL, 11))
+@pytest.mark.parametrize("first", range(0, sized(11, search=ALL), 11))
 def test_harms_and_strips_have_what_the_cells_state_on_more_files(first, store):
     assert judged(agreed, range(first, first + 11), store)
     assert judged(agreed, range(first, first + 11), store, draw=draw_incident_file)
@@ -90,14 +92,14 @@ def test_each_harmed_request_is_in_one_cell(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, ALL, 11))
+@pytest.mark.parametrize("first", range(0, sized(11, search=ALL), 11))
 def test_each_harmed_request_is_in_one_cell_on_more_files(first, store):
     assert judged(counted, range(first, first + 11), store) >= {"failed"}
     assert judged(counted, range(first, first + 11), store, draw=draw_further_file) >= {"refused", "as usual"}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [0, *(pytest.param(first, marks=pytest.mark.slow) for first in range(7, 105, 7))])
+@pytest.mark.parametrize("first", range(0, sized(14, search=105), 7))
 def test_an_incident_reads_step_by_step(first, store):
     assert judged(step_by_step, range(first, first + 7), store) >= {"still:"}
 
@@ -108,28 +110,30 @@ def test_a_step_that_makes_a_harm_worse_has_that_in_its_row(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 70, 7))
+@pytest.mark.parametrize("first", range(0, sized(7, search=70), 7))
 def test_a_step_that_makes_a_harm_worse_has_that_in_its_row_on_more_files(first, store):
     assert judged(counterfactual, range(first, first + 7), store)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 40), marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", sized([range(8)], search=[range(4), range(4, 40)]))
 def test_the_lost_writes_are_those_that_are_proven_gone(seeds, store):
     assert judged(proven, seeds, store) >= {"none", "by final reads"}
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("first", sized([0], search=[0, LATER]))
 @pytest.mark.parametrize("law", [steady_in_length, steady_in_rate])
-def test_harms_are_steady_on_a_few_files(law, store):
-    assert judged(law, range(3), store)
+def test_harms_are_steady(law, first, store):
+    assert judged(law, range(first, first + sized(4, search=16)), store)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [0, LATER])
-@pytest.mark.parametrize("law", [steady_in_length, steady_in_rate])
-def test_harms_are_steady_on_more_files(law, first, store):
-    assert judged(law, range(first, first + 16), store)
+def test_few_harmless_faults_have_a_harm(store):
+    """At a rate of one in twenty, two of six have one with a chance of 3%."""
+    against_before, against_calm = zip(*(false_alarms(seed, store) for seed in range(6)), strict=True)
+    assert sum(map(bool, against_before)) <= 1, against_before
+    assert sum(map(bool, against_calm)) <= 1, against_calm
 
 
 @pytest.fixture(scope="module")
@@ -138,12 +142,14 @@ def alarms(store):
 
 
 @pytest.mark.slow
+@NEEDS_ALL_SEEDS
 def test_against_a_calm_run_nineteen_of_twenty_harmless_faults_have_no_harm(alarms):
     harmed = {seed: against_calm for seed, (_, against_calm) in alarms.items() if against_calm}
     assert len(harmed) <= len(alarms) / 20, harmed
 
 
 @pytest.mark.slow
+@NEEDS_ALL_SEEDS
 def test_nineteen_of_twenty_harmless_faults_have_no_harm(alarms):
     measured = [texts for own in alarms.values() for texts in own]
     assert sum(map(bool, measured)) <= len(measured) / 20, {seed: own for seed, own in alarms.items() if any(own)}

@@ -12,6 +12,7 @@ import duckdb
 import pytest
 from support.command import splitbrain, write
 from support.laws.harm_files import draw_file
+from support.search import sized
 from support.stores.listing import runs
 from support.stores.made_harms import on_topic
 
@@ -25,7 +26,7 @@ from splitbrain.experiments.text.amounts import ROUGH, time_text
 from splitbrain.experiments.views.periods.cells import on_users
 
 METRICS = ("availability", "latency_p50_ms", "latency_p99_ms")
-FILES = [0, 1, 2, 3, *(pytest.param(number, marks=pytest.mark.slow) for number in range(4, 40))]
+FILES = range(sized(4, search=40))
 
 
 def sql_median(values):

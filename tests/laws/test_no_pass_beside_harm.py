@@ -8,6 +8,7 @@ from collections import Counter
 
 import pytest
 from support.command import splitbrain
+from support.search import sized
 
 from splitbrain.experiments.measure.metrics import METRICS
 
@@ -58,12 +59,8 @@ def variants_of(file):
     return list(dict.fromkeys(plan["variant"] for plan in plans))
 
 
-def slow_beyond(count, cases):
-    return [*cases[:count], *(pytest.param(case, marks=pytest.mark.slow) for case in cases[count:])]
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize("file", slow_beyond(1, FILES))
+@pytest.mark.parametrize("file", sized(FILES[:1], search=FILES))
 def test_a_variant_against_the_first_of_its_file(file, tmp_path):
     store, (first, *others) = Store(tmp_path), variants_of(file)
     side = store.run(file, 1, "--variant", random.Random(file).choice(others))
@@ -72,7 +69,7 @@ def test_a_variant_against_the_first_of_its_file(file, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("draw", range(4))
+@pytest.mark.parametrize("draw", range(sized(1, search=4)))
 @pytest.mark.parametrize("file", MUTANTS)
 def test_a_mutant_against_its_right_system(file, draw, tmp_path):
     store, system = Store(tmp_path), MUTANTS[file]

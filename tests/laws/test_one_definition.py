@@ -13,14 +13,16 @@ from support.laws.history_sql import History
 from support.laws.whole_run_files import DESIGNS, draw_file
 from support.laws.whole_run_sql import Users, WholeRun
 from support.laws.whole_run_views import is_printed_as, rows_on_screen, table_on_page, table_on_screen
+from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain import load_runs
 
 pytestmark = pytest.mark.costly
 
+FILES = sized(6, search=20)  # six have each kind of system and of loop, and twenty have each pair of them
 QUICK_SEED = 5  # it has an open loop beside a closed one
-SEEDS = [seed if seed == QUICK_SEED else pytest.param(seed, marks=pytest.mark.slow) for seed in range(20)]
+SEEDS = [seed if seed == QUICK_SEED else pytest.param(seed, marks=pytest.mark.slow) for seed in range(FILES)]
 LABELLED = 3  # so many combinations of labels are drawn for each file
 NEAR = 1e-5  # ten nanoseconds, in milliseconds; each outage begins a nanosecond after the last answer
 UNITS = {"ms": "ms", "s": "/s"}  # by the end of a metric's name

@@ -7,6 +7,7 @@ import re
 
 import pytest
 from support.command import SMALL, splitbrain, write
+from support.search import sized
 
 from splitbrain.experiments.compare.answer.outcome import verdicts_of
 from splitbrain.experiments.compare.builder import compare_sides
@@ -44,7 +45,7 @@ def drawn(seed):
     } | ({"scenarios": {"calm": [], "fault": steps}} if seed % 2 else {"chaos": steps})
 
 
-@pytest.mark.parametrize("seed", [0, 1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(2, 24))])
+@pytest.mark.parametrize("seed", range(sized(4, search=24)))
 def test_all_views_have_one_verdict_which_swapping_mirrors(seed, tmp_path):
     def command(*args):
         return splitbrain(*args, store=tmp_path / "runs")
@@ -77,7 +78,7 @@ def numbers(text):
     return set(re.findall(r"(?<![\w.-])\d+(?:[,.]\d+)*", text))
 
 
-@pytest.mark.parametrize("seed", [2, 3, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 60))])
+@pytest.mark.parametrize("seed", range(2, sized(10, search=60)))
 def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_differ(seed, tmp_path):
     def command(*args):
         return splitbrain(*args, store=tmp_path / "runs").out

@@ -3,19 +3,20 @@
 import re
 import shutil
 from collections import Counter
-from pathlib import Path
 
 import pytest
 from support.laws.period_designs import true_blocks, true_scenarios
 from support.laws.period_files import DESIGNS, draw_crowded_file, draw_file, draw_refusing_file
 from support.laws.periods import command, robust, run_file, sums, true, unmoved
+from support.releases import RELEASED
+from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain.experiments.define.plan.scenarios import scenario_of
 from splitbrain.experiments.measure.metrics import columns
 from splitbrain.experiments.results.store import tables
 
-RELEASED_STORES = sorted((Path(__file__).parents[1] / "released").glob("*/store"))
+RELEASED_STORES = sorted(RELEASED.glob("*/store"))
 BATCH = 5 * len(DESIGNS)
 
 
@@ -29,14 +30,14 @@ def test_the_numbers_are_those_of_sql_on_a_few_files(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 4 * BATCH, BATCH))
+@pytest.mark.parametrize("first", range(0, sized(1, search=4) * BATCH, BATCH))
 def test_the_numbers_are_those_of_sql_on_more_files(first, tmp_path):
     found = judged(true, range(first, first + BATCH), tmp_path)
     assert found.keys() >= {"gap", "gap that goes on", "failed", "stale", "slow", "medians", "rate", "repeated"}
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [0, 40])
+@pytest.mark.parametrize("first", sized([0], search=[0, 40]))
 @pytest.mark.parametrize(("draw", "case"), [(draw_refusing_file, "refused"), (draw_crowded_file, "joined")])
 def test_the_numbers_are_those_of_sql_with_refusals_and_joined_periods(draw, case, first, tmp_path):
     assert judged(true, range(first, first + 20), tmp_path, draw=draw)[case]
@@ -49,7 +50,7 @@ def test_the_entries_of_blocks_are_those_of_sql_on_a_few_files(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 120, 10))
+@pytest.mark.parametrize("first", range(0, sized(10, search=120), 10))
 def test_the_entries_of_blocks_are_those_of_sql_on_more_files(first, tmp_path):
     found = judged(true_blocks, range(first, first + 10), tmp_path)
     assert found.keys() >= {"failed", "total outage", "p50", "max latency", "by users", "medians", "json blocks"}
@@ -62,9 +63,10 @@ def test_the_numbers_of_scenarios_are_those_of_sql_on_a_few_files(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 120, 10))
+@pytest.mark.parametrize("first", range(0, sized(10, search=120), 10))
 def test_the_numbers_of_scenarios_are_those_of_sql_on_more_files(first, tmp_path):
-    assert judged(true_scenarios, range(first, first + 10), tmp_path).keys() >= {"gap", "captions", "entries"}
+    seeds = range(first, first + sized(6, search=10))
+    assert judged(true_scenarios, seeds, tmp_path).keys() >= {"gap", "captions", "entries"}
 
 
 @pytest.mark.costly
@@ -73,9 +75,10 @@ def test_a_step_that_changes_no_operation_changes_no_sum(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(0, 2 * BATCH, BATCH))
+@pytest.mark.parametrize("first", sized([0], search=[0, BATCH]))
 def test_a_step_that_changes_no_operation_changes_no_sum_on_more_files(first, tmp_path):
-    assert judged(unmoved, range(first, first + BATCH), tmp_path)["same"] >= BATCH / 2
+    seeds = range(first, first + sized(len(DESIGNS), search=BATCH))
+    assert judged(unmoved, seeds, tmp_path)["same"] >= len(seeds) / 2
 
 
 @pytest.mark.slow
@@ -121,9 +124,9 @@ def test_two_designs_with_different_schedules_are_shown_at_any_width(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [0, 10])
+@pytest.mark.parametrize("first", sized([0], search=[0, 10]))
 def test_two_designs_with_different_schedules_are_shown_on_more_files(first, tmp_path):
-    assert judged(robust, range(first, first + 10), tmp_path)["with periods"]
+    assert judged(robust, range(first, first + sized(4, search=10)), tmp_path)["with periods"]
 
 
 @pytest.mark.slow

@@ -24,12 +24,14 @@ import pytest
 from support.laws.experiment import run
 from support.laws.network import draw_faults
 from support.laws.raft import availability, bounded_staleness, draw_cluster, draw_safety_experiment, latency, safety
+from support.search import IS_SEARCH, sized
 
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.actors.protocols.raft.reads import Reads
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 
 SAMPLE = 18
+BATCH = sized(20, search=50)
 JUDGED = {
     safety: {"linearizable", "raft-safety", "invariants"},
     bounded_staleness: {"staleness"},
@@ -49,10 +51,10 @@ def test_a_law_holds_on_a_sample(law):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(SAMPLE, 300, 50))
+@pytest.mark.parametrize("first", range(SAMPLE, sized(SAMPLE + BATCH, search=300), BATCH))
 @pytest.mark.parametrize("law", JUDGED)
 def test_a_law_holds_on_more_experiments(law, first):
-    assert judged(law, range(first, first + 50)) >= JUDGED[law]
+    assert judged(law, range(first, first + BATCH)) >= JUDGED[law]
 
 
 def test_clients_stay_away_from_a_cut_off_server_whose_errors_come_late():
@@ -97,6 +99,7 @@ def has_removal(seed):
 
 
 @pytest.mark.slow
+@pytest.mark.skipif(not IS_SEARCH, reason="it takes a minute to draw an experiment that shows the fault")
 def test_availability_finds_a_removed_server_that_does_not_learn_of_it(monkeypatch):
     monkeypatch.setattr(RaftSettings, "sends_removal_notices", False)
     with pytest.raises(AssertionError, match=r"(?s)is owed all answers.*remove_node"):

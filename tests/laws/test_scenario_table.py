@@ -11,6 +11,7 @@ from xml.etree import ElementTree
 import pytest
 from msgspec.structs import replace
 from support.command import splitbrain as command
+from support.search import sized
 from support.stores import made_periods
 from support.stores.listing import runs as stored_runs
 
@@ -96,7 +97,7 @@ def with_outage(run, time_ms):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 6))])
+@pytest.mark.parametrize("seed", range(sized(3, search=6)))
 def test_each_cell_agrees_with_sql_over_its_runs_made_alone(tmp_path, seed):
     draw = random.Random(seed)
     scenarios = {"calm": []} | {
@@ -343,11 +344,14 @@ def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
 
 @pytest.mark.slow
 def test_equal_designs_seldom_fail_the_gate(tmp_path):
+    """Only a search has enough comparisons to show a rate of one in twenty."""
+    repeat, comparisons = sized((4, 4), search=(8, 20))
     workload = {"register": {"rate": "20/s", "timeout": "500ms"}}
-    file = BASE | {"system": "raft", "cluster": {"nodes": 3}, "workload": workload, "scenarios": "common", "repeat": 8}
+    file = BASE | {"system": "raft", "cluster": {"nodes": 3}, "workload": workload, "scenarios": "common"}
+    file["repeat"] = repeat
     runs, draw, alarms = [run.stored for run in splitbrain.run(file, store=tmp_path).runs], random.Random(0), 0
-    for _ in range(20):
-        seeds = draw.sample(range(1, 9), 2 * draw.randint(1, 4))
+    for _ in range(comparisons):
+        seeds = draw.sample(range(1, repeat + 1), 2 * draw.randint(1, repeat // 2))
         sides = [Runs(str(half), [run for run in runs if run.plan.seed in seeds[half::2]]) for half in (0, 1)]
         alarms += gate_of(compare_sides(sides, with_shift=False), "worse").outcome == "failed"
     assert alarms <= 1

@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain
+from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain.cluster.topology import Topology
@@ -157,9 +158,8 @@ def assert_names_change_nothing(run, table):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("examples", [4, pytest.param(40, marks=pytest.mark.slow)])
-def test_the_table_of_a_stored_run_obeys_the_laws(examples, monkeypatch):
-    @settings(max_examples=examples, deadline=None)
+def test_the_table_of_a_stored_run_obeys_the_laws(monkeypatch):
+    @settings(max_examples=sized(10, search=40), deadline=None)
     @given(experiments(), st.booleans())
     def check(document, in_file):
         monkeypatch.setattr(users, "MOST_DECODED", 0 if in_file else 10**6)

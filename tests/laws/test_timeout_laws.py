@@ -3,6 +3,7 @@
 import random
 
 import pytest
+from support.search import sized
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, compare_sides
@@ -75,6 +76,6 @@ def has_cliff(groups, row, place, timeouts_ms):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 30))])
+@pytest.mark.parametrize("seed", range(sized(3, search=30)))
 def test_five_percent_of_a_timeout_changes_no_conclusion(seed, tmp_path):
     assert list(changed_conclusions(seed, tmp_path)) == []

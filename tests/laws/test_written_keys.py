@@ -7,6 +7,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from support.search import sized
 
 from splitbrain.chaos.schedule import BLOCKS
 from splitbrain.experiments.define.spec.document import tree_of
@@ -145,5 +146,5 @@ def test_each_written_key_takes_effect_or_the_user_is_told(seed):
 
 
 @pytest.mark.slow
-def test_many_schedules():
-    assert [found for seed in range(12, 400) for found in silent_keys(seed)] == []
+def test_more_schedules():
+    assert [found for seed in range(12, sized(60, search=400)) for found in silent_keys(seed)] == []
