@@ -123,6 +123,7 @@ def test_a_command_fails_only_if_all_its_requests_were_refused(kind, function, a
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(every=15)  # the first and the last case, which differ in each parameter
 @pytest.mark.parametrize("choose", ["nearest", "session"])
 @pytest.mark.parametrize("attempts", [1, 2])
 @pytest.mark.parametrize("function", ["read", "write"])

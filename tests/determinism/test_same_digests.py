@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from support.search import sized
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/random_plans.py"
@@ -45,8 +46,8 @@ def test_200_random_experiments_give_the_same_digests_in_two_fresh_processes() -
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(1000, 11_000, 1000))
-def test_10000_random_experiments_give_the_same_digests(first: int) -> None:
+@pytest.mark.parametrize("first", range(1000, sized(2000, search=11_000), 1000))
+def test_1000_more_random_experiments_give_the_same_digests(first: int) -> None:
     forward, backward = run_twice(first, 1000)
     assert forward == backward
     assert len(set(forward.values())) == 1000

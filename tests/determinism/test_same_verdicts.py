@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 from support.command import ROOT, splitbrain, write
 from support.real_servers import starts_real_servers
+from support.search import sized
 
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.define.plan.actors import checkers_of
@@ -29,6 +30,16 @@ CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
 swarm = cache(swarm_of)
 HUNTS = [path for path in CATALOG if path.stem.startswith("hunt-")]
 OTHERS = [path for path in CATALOG if path not in HUNTS and not starts_real_servers(path)]
+WITH_FURTHER_CHECKERS = [  # those that no hunt has
+    ROOT / "experiments" / "catalog" / f"{name}.yaml"
+    for name in (
+        "consistency-models",
+        "cross-region-replication",
+        "dynamo-sets",
+        "isolation-levels",
+        "replicated-types",
+    )
+]
 
 NEVER = '''
 from splitbrain.actors.service import Service
@@ -160,14 +171,15 @@ def test_a_run_of_a_hunt(path):
 
 
 @pytest.mark.slow
+@pytest.mark.sampled(every=121)
 @pytest.mark.parametrize("number", range(1, 25))
 @pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
-def test_many_runs_of_a_hunt(path, number):
+def test_a_longer_run_of_a_hunt(path, number):
     assert_alike(hunted_plan(path, number, 200_000))
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", OTHERS, ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sized(WITH_FURTHER_CHECKERS, search=OTHERS), ids=lambda path: path.stem)
 def test_a_run_of_the_catalogue(path):
     plan = unfold(load_spec(path), fabric="sim")[0]
     if not checkers_of(plan):

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from support.plans.random_files import document_of
 from support.plans.random_plays import play, results_of
+from support.search import sized
 
 import splitbrain
 from splitbrain.cluster.models.capacity import Capacity, Cost, MachineModel, write_capacity
@@ -114,7 +115,7 @@ def test_the_stored_run_repeats_the_faults_that_were_injected(name: str) -> None
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", range(300))
+@pytest.mark.parametrize("number", range(sized(30, search=300)))
 def test_plays_of_random_files_are_repeated(number: int) -> None:
     with splitbrain.simulate(document_of(number)) as sim:
         play(sim, Random(number), moves=60, stride_ms=60, faults=True)

@@ -7,6 +7,7 @@ import re
 import pytest
 from msgspec.structs import replace
 from support.command import SMALL, refused, splitbrain, write
+from support.search import sized
 
 from splitbrain import load_runs
 from splitbrain.experiments.results.store.filters import RunFilter, filtered
@@ -165,7 +166,7 @@ def draw_condition(rng, terms, depth=2):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 40))])
+@pytest.mark.parametrize("seed", range(sized(6, search=40)))
 def test_a_condition_selects_the_same_runs_in_the_ui_in_list_and_in_python(client_of, swept_once, seed):
     runs, rng, client = entries(swept_once), random.Random(seed), client_of(swept_once)
     for _ in range(3):

@@ -1,6 +1,7 @@
 """The general experiments find wrong protocols, and never accuse the right ones."""
 
 import pytest
+from support.search import sized
 
 from splitbrain.benchmarks.hunt import CATALOG, HUNTED, HuntResult, summed
 from splitbrain.chaos.zoo import huntable
@@ -12,8 +13,17 @@ from splitbrain.experiments.tools.search.hunt.search import search
 EASY = [("raft", "half-is-majority"), ("raft", "commit-goes-back"), ("dynamo", "context-dropped")]
 PATIENCE = 40  # runs
 BESIDE = 15  # seeds of the right code
-STARTS = 20
-LONG_PATIENCE = 20_000
+STARTS = sized(1, search=20)
+LONG_PATIENCE = sized(200, search=20_000)
+EASY_IN_OTHER_SYSTEMS = [
+    ("bully", "rounds-forgotten"),
+    ("gossip", "versions-reused"),
+    ("multi-raft", "begins-with-less"),
+    ("multi-raft", "one-snapshot-for-all"),
+    ("multi-raft", "split-keeps-keys"),
+    ("transactions", "uncommitted-read"),
+]
+ALL = [(system, name) for system in HUNTED for name in huntable(system)]  # some take minutes to find
 
 
 def found_after(system: str, mutant: str, *, first: int, runs: int) -> int | None:
@@ -49,10 +59,10 @@ def test_the_right_code_is_never_accused(system: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(0)
-@pytest.mark.parametrize(("system", "mutant"), [(system, name) for system in HUNTED for name in huntable(system)])
+@pytest.mark.timeout(sized(180, search=4 * 3600))
+@pytest.mark.parametrize(("system", "mutant"), sized(EASY_IN_OTHER_SYSTEMS, search=ALL))
 @pytest.mark.parametrize("start", range(STARTS))
-def test_every_mutant_is_found_from_any_start(system: str, mutant: str, start: int) -> None:
+def test_a_mutant_is_found_from_any_start(system: str, mutant: str, start: int) -> None:
     assert found_after(system, mutant, first=start * LONG_PATIENCE, runs=LONG_PATIENCE)
 
 

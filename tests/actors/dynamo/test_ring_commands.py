@@ -5,6 +5,7 @@ from support.dynamo.ring_stories import ENDS, FOUR, STORIES, Line, add, crash, m
 from support.dynamo.ring_storms import disorders, drawn_run
 from support.dynamo.storms import complaints, fast
 from support.fabrics.fake_node import FakeNode
+from support.search import sized
 
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.node import Stored
@@ -19,7 +20,9 @@ from splitbrain.experiments.measure.recording import of_kinds
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(first, first + 100) for first in range(0, 5000, 100)], ids=str)
+@pytest.mark.parametrize(
+    "seeds", [range(first, first + 100) for first in range(0, sized(200, search=5000), 100)], ids=str
+)
 def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
     for seed in seeds:
         lines, settings, run = drawn_run(seed)

@@ -11,6 +11,7 @@ from support.dynamo.storms import complaints
 from support.fabrics import fake_node
 from support.laws.experiment import run
 from support.laws.network import LARGE
+from support.search import sized
 
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, AwayToo, Exchange, Rumour
@@ -223,7 +224,9 @@ def test_a_server_that_was_removed_while_away_brings_no_deleted_value_back(story
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 200), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize(
+    "seeds", [range(4), pytest.param(range(4, sized(30, search=200)), marks=pytest.mark.slow)], ids=str
+)
 def test_after_any_commands_and_outages_a_large_ring_is_as_the_last_commands_say(seeds):
     for seed in seeds:
         lines, settings, storm = drawn_run(seed, sizes=LARGE)

@@ -7,6 +7,7 @@ from support.dynamo.ring_stories import FOUR, Line, add, crash, cut, members, re
 from support.dynamo.ring_storms import disorders, split_run
 from support.dynamo.storms import complaints, fast
 from support.fabrics.fake_node import FakeNode
+from support.search import sized
 
 from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.membership_gossip import LEFT, NORMAL, Exchange, Rumour
@@ -122,7 +123,9 @@ def test_an_empty_ring_takes_no_write_until_its_last_member_has_returned() -> No
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 3000), marks=pytest.mark.slow)], ids=str)
+@pytest.mark.parametrize(
+    "seeds", [range(12), pytest.param(range(12, sized(200, search=3000)), marks=pytest.mark.slow)], ids=str
+)
 def test_after_any_commands_during_a_partition_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
     for seed in seeds:
         lines, settings, run = split_run(seed)

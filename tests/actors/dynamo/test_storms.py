@@ -4,6 +4,7 @@ from typing import Any
 
 import pytest
 from support.dynamo.storms import PROMISES, STRICT_PROMISES, Weather, complaints, fast, run_dynamo, storm, verdict_of
+from support.search import sized
 
 from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.settings import MS, SECOND
@@ -69,9 +70,9 @@ def test_it_keeps_its_promises_in_storms(name: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", CONFIGURATIONS)
-def test_it_keeps_its_promises_in_many_storms(name: str) -> None:
+def test_it_keeps_its_promises_in_more_storms(name: str) -> None:
     changes, promises = CONFIGURATIONS[name]
-    for seed in range(1000, 1100):
+    for seed in range(1000, 1000 + sized(5, search=100)):
         run = run_dynamo(fast(**changes), storm(seed, Weather()), seed=seed)
         assert complaints(run, promises) == [], f"seed {seed}"
 

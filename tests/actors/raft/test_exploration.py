@@ -3,6 +3,7 @@
 import pytest
 from support.raft.explorer import BUDGET, Explorer
 from support.raft.invariants import Violation
+from support.search import IS_SEARCH
 
 from splitbrain.chaos.zoo.raft import RAFT
 
@@ -18,6 +19,7 @@ def test_no_state_up_to_a_depth_breaks_a_promise():
 
 
 @pytest.mark.slow
+@pytest.mark.skipif(not IS_SEARCH, reason="it measures the speed of an idle machine")
 def test_how_far_a_minute_reaches(capsys):
     """Prints the states visited and the depth up to which that was all of them."""
     explored = Explorer().explore(99, seconds=60)

@@ -1,6 +1,6 @@
 """Every part of Raft through random fault schedules on the simulator: nothing is ever held against the right code.
 
-With those of `test_storms_on_plain_raft.py` these are 150 schedules inside `make test`, 2,000 in the long ones.
+`test_storms_on_plain_raft.py` has the storms of the plain algorithm.
 """
 
 from typing import Any
@@ -9,6 +9,7 @@ import msgspec
 import pytest
 from support.fabrics.scenario import RAFT
 from support.raft.storms import answered, climate, complaints, weather
+from support.search import sized
 
 PARTS: dict[str, dict[str, Any]] = {
     "pre-vote": {"pre_vote": True},
@@ -33,7 +34,7 @@ PARTS: dict[str, dict[str, Any]] = {
     },
 }
 SEEDS = 12  # a part: 108 in all, and 60 of the plain algorithm
-LONG_SEEDS = 230
+MORE_SEEDS = sized(20, search=230)
 
 
 @pytest.mark.costly
@@ -51,7 +52,7 @@ def test_nothing_is_held_against_it(part):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("part", PARTS)
-def test_nothing_is_held_against_it_in_many_storms(part):
+def test_nothing_is_held_against_it_in_more_storms(part):
     settings = msgspec.structs.replace(RAFT, **PARTS[part])
-    for seed in range(10_000, 10_000 + LONG_SEEDS):
+    for seed in range(10_000, 10_000 + MORE_SEEDS):
         assert complaints(weather(seed, settings=settings)) == [], f"seed {seed}: {climate(seed)}"

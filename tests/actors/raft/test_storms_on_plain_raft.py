@@ -6,6 +6,7 @@ earlier saves are durable) is what these storms would break first: duplicates of
 
 import pytest
 from support.raft.storms import Climate, answered, climate, complaints, missing_at_the_end, weather
+from support.search import sized
 
 from splitbrain.actors.settings import MS
 
@@ -32,7 +33,7 @@ def test_nothing_is_held_against_raft_and_once_all_is_healed_every_server_has_al
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("block", range(10))
+@pytest.mark.parametrize("block", range(sized(2, search=10)))
 def test_hundreds_of_crash_storms_with_slow_disks_and_duplicates(block):
     """What a barrier behind a handler's own saves only got wrong once in eighty seeds."""
     crashes = Climate(("crash", "slow_fsync"), faults=80, longest_ns=60 * MS, rtt_ns=80 * MS)

@@ -8,6 +8,7 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 from support.raft.walk import FLAVOURS, Walk
+from support.search import sized
 
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.chaos.zoo.raft import RAFT
@@ -34,7 +35,9 @@ def test_no_walk_breaks_a_promise_and_all_agree_once_faults_stop(seeds):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [range(first, first + 100) for first in range(1000, 5000, 100)], ids=str)
+@pytest.mark.parametrize(
+    "seeds", [range(first, first + 100) for first in range(1000, sized(1300, search=5000), 100)], ids=str
+)
 def test_no_long_walk_does(seeds):
     for seed in seeds:
         walk(seed, steps=600)
@@ -110,7 +113,7 @@ TestAnyStory.settings = settings(max_examples=40, stateful_step_count=40, deadli
 
 @pytest.mark.slow
 class TestAnyLongStory(AnyStory.TestCase):
-    settings = settings(max_examples=1500, stateful_step_count=80, deadline=None)
+    settings = settings(max_examples=sized(60, search=1500), stateful_step_count=80, deadline=None)
 
 
 @pytest.mark.parametrize("seed", range(6))
