@@ -9,6 +9,7 @@ import pytest
 from support.fabrics.machines import STORE, Machines
 from support.fabrics.network import Network
 from support.requirements import require
+from support.search import IS_SEARCH
 from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
@@ -16,6 +17,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import HostClock
 
 pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900)]
+only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: it takes over three minutes")
 
 FILE = """
 name: changing
@@ -78,15 +80,20 @@ def undisturbed(machines, command):
     return machines.head.run(f"splitbrain {command} /home/experiment.yaml --store /home/alone", timeout_s=PATIENCE_S)
 
 
-def test_a_sweep_has_the_runs_of_an_undisturbed_one(head_alone):
-    command = "sweep --seeds 12"
-    ended = disturbed(head_alone, command, tasks=12)
-    assert ended.code == undisturbed(head_alone, command).returncode == 0, ended.out + ended.said
-    there, here = (runs(head_alone.head.path(store)) for store in (STORE, "/home/alone"))
+def assert_same_as_undisturbed_sweep(machines, ended, *, seeds):
+    assert ended.code == undisturbed(machines, f"sweep --seeds {seeds}").returncode == 0, ended.out + ended.said
+    there, here = (runs(machines.head.path(store)) for store in (STORE, "/home/alone"))
     assert [(run.plan.seed, run.summary.digest) for run in there] == [
         (run.plan.seed, run.summary.digest) for run in here
     ]
-    assert len([path for path in head_alone.head.path(STORE).glob("*changing*") if path.is_dir()]) == 12
+    folders = [path for path in machines.head.path(STORE).glob("*changing*") if path.is_dir()]
+    assert len(there) == len(folders) == seeds
+
+
+@only_in_a_search
+def test_a_sweep_has_the_runs_of_an_undisturbed_one(head_alone):
+    ended = disturbed(head_alone, "sweep --seeds 12", tasks=12)
+    assert_same_as_undisturbed_sweep(head_alone, ended, seeds=12)
 
 
 def is_dead(machines, host):
@@ -110,8 +117,7 @@ def test_a_sweep_goes_on_within_a_minute_after_ray_has_noticed_a_silent_machine(
     deadline_s, has_gone_on = time.monotonic() + GOES_ON_WITHIN_S, second.path("/home/has-worked").exists
     until(lambda: has_gone_on() or time.monotonic() > deadline_s)
     assert has_gone_on()
-    assert running.end().code == 0
-    assert len(runs(head.path(STORE))) == 36
+    assert_same_as_undisturbed_sweep(head_alone, running.end(), seeds=36)
 
 
 def test_a_hunt_has_the_result_of_an_undisturbed_one(head_alone):
@@ -123,6 +129,7 @@ def test_a_hunt_has_the_result_of_an_undisturbed_one(head_alone):
     assert (there["runs"], there["lost"]) == (64, [])
 
 
+@only_in_a_search
 def test_runs_in_real_time_overlap_only_on_separate_machines(head_alone):
     """Repeats start on one machine, and go on side by side when another has joined. A second command runs too."""
     head = head_alone.head

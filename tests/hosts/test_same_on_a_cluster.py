@@ -3,12 +3,14 @@
 import json
 import shutil
 from collections.abc import Iterator
+from itertools import product
 
 import pytest
 from support.fabrics.machines import Machines
 from support.fabrics.network import CHECKOUT, Host, Network
 from support.fabrics.shop_project import write_files
 from support.requirements import require
+from support.search import sized
 
 pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(600)]
 
@@ -35,6 +37,13 @@ COMMANDS = {
     "sweep": "sweep mine.yaml --over duration=30s --seeds 1",
     "scenarios": f"run mine.yaml --repeat 1 --set 'chaos=[]' --set 'scenarios={json.dumps(SCENARIOS)}'",
 }
+PAIRS = [  # each command with the project that needs the most files, and each other project with one command
+    *product(COMMANDS, ["shop"]),
+    *product(["run"], ["javascript", "go", "leader-election"]),
+    *product(["hunt"], ["python", "actor", "hunt-raft"]),
+    *product(["sweep"], ["server", "services"]),
+    *product(["scenarios"], ["plain", "tests"]),
+]
 
 
 @pytest.fixture(scope="module")
@@ -69,8 +78,7 @@ def result_of(head: Host, command: str, **variables: str):
     return done.returncode, {run.get("digest"): run["verdicts"] for run in runs}
 
 
-@pytest.mark.parametrize("project", PROJECTS)
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize(("command", "project"), sized(PAIRS, search=list(product(COMMANDS, PROJECTS))))
 def test_the_result_is_the_same(head: Host, command, project):
     make_project(head, *PROJECTS[project])
     there, here = result_of(head, f"{COMMANDS[command]} --address auto"), result_of(head, COMMANDS[command])

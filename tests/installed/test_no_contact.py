@@ -3,6 +3,7 @@
 Each test runs on a machine of namespaces whose gateway does not exist, so nothing gets out if it fails.
 """
 
+import json
 import re
 import sys
 from pathlib import Path
@@ -77,13 +78,16 @@ def test_a_private_ray_sends_nothing(machine, ray_path):
 
 
 @pytest.mark.slow
-def test_the_raylets_of_the_tests_send_nothing(machine):
+def test_a_lost_raylet_fails_the_run_and_the_raylets_of_the_tests_send_nothing(machine):
     driver = ROOT / "tests/support/fabrics/raylets_driver.py"
     process = machine.start(
         "python", str(driver), str(machine.folder / "run"), "fail", "together", PYTHONPATH=str(ROOT / "tests")
     )
     out, err = process.communicate()
-    assert "host n3 ended" in out, err
+    assert out, err
+    said = json.loads(out.splitlines()[-1])
+    assert "host n3 ended though no fault had killed it" in said["failure"]
+    assert said["is_cut_short"]
     assert not has_sent(machine)
 
 

@@ -89,12 +89,7 @@ def test_a_machine_that_is_lost_stays_down_where_the_file_says_so(tmp_path: Path
 @pytest.mark.ray
 @pytest.mark.slow
 class TestOtherRules:
-    """Of what becomes of a run that loses a machine."""
-
-    def test_it_fails_if_nothing_is_said(self, tmp_path: Path) -> None:
-        said = lose_a_raylet(tmp_path / "run", "fail", "together")
-        assert "host n3 ended though no fault had killed it" in said["failure"]
-        assert said["is_cut_short"]
+    """Of what becomes of a run that loses a machine. tests/installed/test_no_contact.py has a run that it fails."""
 
     def test_it_restarts_elsewhere_on_its_disk(self, tmp_path: Path) -> None:
         """The disk folder lies on this machine, which the other raylets can reach too."""
