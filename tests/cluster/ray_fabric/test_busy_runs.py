@@ -6,9 +6,14 @@ from contextlib import contextmanager
 
 import pytest
 from support.command import ended, splitbrain, start, write
+from support.search import IS_SEARCH
 
-# The results depend on what else the machine does, so these are for `make test-long`, and CI leaves them out.
-pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(0)]
+pytestmark = [
+    pytest.mark.ray,
+    pytest.mark.slow,
+    pytest.mark.skipif(not IS_SEARCH, reason="only in a search: it needs the machine to itself"),
+    pytest.mark.timeout(3600),
+]
 
 PATIENCE_S = 600
 FILE = """\

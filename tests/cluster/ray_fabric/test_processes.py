@@ -19,6 +19,7 @@ from support.fabrics.processes import listening_addresses, processes_marked, uni
 from support.fabrics.runs import entries_of
 from support.raft.driver import setup
 from support.requirements import skip_without
+from support.search import sized
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.history import Invoke
@@ -28,7 +29,7 @@ from splitbrain.cluster.ray_fabric.socket import LOOPBACK
 pytestmark = [pytest.mark.ray, skip_without("linux")]
 ROOT = Path(__file__).parents[3]
 DRIVER = ROOT / "tests/support/raft/driver.py"
-KILLED_TWICE = 50  # drivers while they start, and as many amid their run
+KILLED_TWICE = sized(4, search=50)  # drivers while they start, and as many amid their run
 
 
 class Driver(NamedTuple):
@@ -134,11 +135,11 @@ def test_a_driver_killed_while_ray_starts_leaves_nothing(start_driver: Callable[
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(sized(900, search=3600))
 def test_a_driver_killed_at_any_moment_leaves_a_readable_record_and_nothing_else(
     start_driver: Callable[[], Driver],
 ) -> None:
-    """A hundred times: every other one while it starts, the others in the first seconds of the run."""
+    """Every other driver is killed while it starts, the others in the first seconds of the run."""
     rng = Random(1)
     for _ in range(KILLED_TWICE):
         kill_at(start_driver, rng.uniform(0.2, 12))
