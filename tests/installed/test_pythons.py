@@ -12,6 +12,7 @@ from packaging.specifiers import SpecifierSet
 from packaging.utils import canonicalize_name
 from support.installations import PYTHON, REQUIRED_TO_BUILD, ROOT, SETUP, copy_of_checkout, venv
 from support.requirements import require
+from support.search import sized
 
 from splitbrain.experiments.cli.new_tests import WORKFLOW
 
@@ -91,7 +92,7 @@ def test_the_venv_is_made_again_only_for_another_python(make, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
+@pytest.mark.parametrize("version", sized([TOO_NEW], search=[TOO_OLD, TOO_NEW]))
 def test_pip_and_uv_name_the_supported_versions(version, python_for, uv, tmp_path):
     python, source = venv(python_for(version), tmp_path / "venv", "pip") / "python", copy_of_checkout(tmp_path)
     for command in ([python, "-m", "pip", "install"], [uv, "pip", "install", "--python", python]):

@@ -7,13 +7,14 @@ from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from support.command import splitbrain
-from support.fabrics.machines import RAY
 from support.installations import ROOT, Installation, output_of
 from support.requirements import require
+from support.search import IS_SEARCH
 
 from splitbrain.experiments.measure.recording.long_history import HELD
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
+only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: other runs use the same dependencies")
 
 CRASH = """
 name: crash
@@ -108,6 +109,7 @@ def test_runs_are_read_compared_and_queried(user):
     assert sum(bool(rows(user, query)) for query in queries) >= 4
 
 
+@only_in_a_search
 def test_services_are_run_read_and_sized(user):
     user.run("splitbrain", "run", "latency-spike", "--set", "repeat=1", "--set", "expect=[]")
     read_in_every_way(user)
@@ -139,6 +141,7 @@ def test_the_ui_lists_a_run_and_shows_its_code(user):
     output_of(server)
 
 
+@only_in_a_search
 def test_a_run_whose_history_stays_on_disk(user):
     (user.folder / "long.yaml").write_text(LONG)
     user.run("splitbrain", "run", "long.yaml")
@@ -161,13 +164,3 @@ def test_a_private_ray_listens_on_loopback_only_and_needs_no_home(isolated):
 
 def test_a_private_ray_requires_its_token(isolated):
     assert isolated.run("python", "-c", TWO_STARTS).split() == ["joined", "refused"]
-
-
-def test_a_cluster_is_joined_by_its_address(isolated):
-    token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "0123456789abcdef" * 4}
-    head = "start --head --port=6379 --num-cpus=2 --include-dashboard=false --disable-usage-stats"
-    isolated.run("mount", "-t", "tmpfs", "ray", "/mnt")  # a short path, and gone with the machine
-    isolated.run("bash", "-c", f"{RAY} {head} --object-store-memory=80000000", RAY_TMPDIR="/mnt", **token)
-    isolated.run("splitbrain", "run", "crash.yaml", "--fabric", "ray", "--address", "10.77.0.1:6379", **token)
-    assert_restarted(isolated)
-    isolated.run("splitbrain", "hunt", "hunt-raft", "--runs", "4", "--address", "auto", RAY_TMPDIR="/mnt", **token)

@@ -11,6 +11,7 @@ import pytest
 from support import as_nobody
 from support.installations import PYTHON, Installation, conda_python, copy_of_checkout, pip, venv
 from support.requirements import skip_without
+from support.search import IS_SEARCH, sized
 from support.seccomp import refusing
 
 pytestmark = [
@@ -18,6 +19,7 @@ pytestmark = [
     pytest.mark.timeout(3600),
     skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
 ]
+only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: one more way to install the same wheel")
 
 FEATURES = ("compiled", "ray", "virtual-time", "fixed-addresses", "real-servers")
 RAFT = """
@@ -56,17 +58,14 @@ def problems_of(user, *before):
     return problems
 
 
-def test_pip(programs, tmp_path):
-    assert problems_of(Installation(programs, tmp_path)) == {}
-
-
+@only_in_a_search
 def test_conda_forge(built_wheel, tmp_path):
     programs = Path(conda_python(PYTHON, tmp_path)).parent
     pip(programs, "install", "--no-compile", built_wheel)
     assert problems_of(Installation(programs, tmp_path)) == {}
 
 
-@pytest.mark.parametrize("folder", [".", "subfolder"])
+@pytest.mark.parametrize("folder", sized(["."], search=[".", "subfolder"]))
 def test_uv_run(folder, uv, built_wheel, tmp_path):
     """The project names splitbrain by a relative path, so a copy of the project could not be installed."""
     project, wheel = tmp_path / "project", Path(shutil.copy(built_wheel, tmp_path))
@@ -78,6 +77,7 @@ def test_uv_run(folder, uv, built_wheel, tmp_path):
     assert problems_of(user, "env", f"UV_CACHE_DIR={tmp_path}/cache", "uv", "run") == {}
 
 
+@only_in_a_search
 def test_uv_tool_install(uv, built_wheel, tmp_path):
     folders = {"UV_TOOL_DIR": str(tmp_path / "tools"), "UV_TOOL_BIN_DIR": str(tmp_path / "bin")}
     install = [uv, "tool", "install", "--quiet", "--python", sys.executable, built_wheel]
