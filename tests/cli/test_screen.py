@@ -7,9 +7,13 @@ import sys
 from contextlib import suppress
 
 import pytest
+import yaml
 from support.command import TWO, splitbrain, write
+from support.search import IS_SEARCH, sized
 
 from splitbrain.experiments.cli import COMMANDS, _run_command
+from splitbrain.experiments.define.spec.catalogue import CATALOG
+from splitbrain.experiments.tools.learn.claims.table import CLAIMS
 
 COPIED = re.compile(r"(splitbrain|promtool) [a-z-].*|\S*/\S*")
 LINES = (
@@ -27,7 +31,7 @@ LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "cla
 LONG += ("maelstrom", "doctor")
 """The commands whose examples take more than seconds."""
 MARKS = dict.fromkeys(LONG, pytest.mark.slow)
-MARKS |= dict.fromkeys(("tip", "claims"), (pytest.mark.slow, pytest.mark.timeout(0)))  # up to ten minutes each
+MARKS |= dict.fromkeys(("tip", "claims"), (pytest.mark.slow, pytest.mark.timeout(sized(900, search=3600))))
 
 
 @pytest.fixture(autouse=True)
@@ -63,11 +67,26 @@ def earlier_runs(tmp_path_factory):
     return folder
 
 
+def write_short_tipping_point(folder):
+    """Two of the file's twenty cases, at a fifth of its size. A file in the folder comes before the catalogue's."""
+    file = yaml.safe_load((CATALOG / "tipping-point.yaml").read_text())
+    file["variants"] = {name: file["variants"][name] for name in ("retries", "no-retries")}
+    file["services"]["shop"]["api"] |= {"cores": 4, "workers": 4}
+    file["workload"]["calls"]["rate"] = "50/s"
+    del file["matrix"], file["expect"]
+    write(folder, yaml.safe_dump(file, sort_keys=False), "tipping-point")
+
+
 @pytest.mark.parametrize("command", [pytest.param(name, marks=MARKS.get(name, ())) for name in COMMANDS])
 @pytest.mark.smoke
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs, monkeypatch):
     if command == "ui":  # it would serve until Ctrl-C
         monkeypatch.setattr("splitbrain.experiments.cli.tools.ui._serve", lambda *_, **__: None)
+    if command == "tip" and not IS_SEARCH:
+        write_short_tipping_point(tmp_path)
+    if command == "claims" and not IS_SEARCH:  # test_claims.py runs each claim
+        named = [claim for claim in CLAIMS if claim.id in ("C03", "C10")]
+        monkeypatch.setattr("splitbrain.experiments.cli.tools.claims.CLAIMS", named)
     examples = re.findall(r"^ +splitbrain (.*?)(?: > \S+|  .*)?$", splitbrain(command, "--help").out, re.MULTILINE)
     assert examples
     if command in ("list", "sql") or any("@last" in example for example in examples):

@@ -32,6 +32,14 @@ def test_each_file_with_a_claim_stands_in_its_row(tmp_path):
         assert claimed(name, tmp_path) == ({rows[name]} if name in rows else set()), name
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("claim", [claim.id for claim in CLAIMS])
+def test_a_claim_has_its_declared_verdict_and_a_chapter(claim, tmp_path):
+    said = splitbrain("claims", "--only", claim, "--report", tmp_path / "course", store=tmp_path / "runs")
+    assert said.code == 0, said.out + said.err
+    assert (tmp_path / "course" / f"{claim.lower()}.html").exists()
+
+
 def test_what_a_row_says(tmp_path):
     said = splitbrain("claims", "--only", "c03", "--json", store=tmp_path)
     assert said.code == 0
