@@ -1,4 +1,4 @@
-"""Every file of the catalogue is the same run, bit for bit, in two fresh processes with other hashes."""
+"""A file of the catalogue is the same run, bit for bit, in two fresh processes with other hashes."""
 
 import os
 import subprocess
@@ -7,14 +7,17 @@ from pathlib import Path
 
 import pytest
 from support.command import SMALL, splitbrain, write
+from support.plans.varied_files import ALL_FILES, VARIED_FILES
 from support.real_servers import starts_real_servers
 
+from splitbrain.experiments.define.plan.unfold import unfold
+from splitbrain.experiments.define.spec import load_spec
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/catalogue_digests.py"
-FILES = [path for path in sorted(CATALOG.glob("*.yaml")) if not starts_real_servers(path)]
-QUICK = [path for path in FILES if path.stem in ("leader-election", "raft-broken-quorum")]
+FILES = [path for path in VARIED_FILES if not starts_real_servers(path)]
+QUICK = [CATALOG / "leader-election.yaml", CATALOG / "raft-broken-quorum.yaml"]
 
 
 def started(paths: list[Path], hash_seed: int) -> subprocess.Popen[str]:
@@ -50,8 +53,20 @@ def test_some_of_the_catalogue_in_two_processes() -> None:
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_the_whole_catalogue_in_two_processes(path: Path) -> None:
+def test_a_file_is_the_same_in_two_processes(path: Path) -> None:
     same_in_two_processes([path])
+
+
+def systems_and_faults(path: Path) -> set[str | None]:
+    plans = unfold(load_spec(path), fabric="sim")
+    systems = {part.system.name for plan in plans for part in plan.parts}
+    return systems | {step.fault for plan in plans for step in plan.chaos}
+
+
+@pytest.mark.slow
+def test_the_varied_files_have_each_system_and_fault_of_the_catalogue() -> None:
+    found = {path: systems_and_faults(path) for path in ALL_FILES}
+    assert set().union(*map(found.get, VARIED_FILES)) == set().union(*found.values())
 
 
 @pytest.mark.slow

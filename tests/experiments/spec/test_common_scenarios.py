@@ -10,13 +10,13 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.command import splitbrain
+from support.plans.varied_files import VARIED_FILES
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.unfold import unfold
-from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import read_tree, tree_of
 from splitbrain.experiments.define.spec.load import load_spec, spec_of
 from splitbrain.experiments.define.spec.points import COMMON
@@ -31,7 +31,6 @@ pytestmark = pytest.mark.costly
 ROWS = read_tree(COMMON).plain()["scenarios"]
 OF_DEPENDENCIES = {name for name, row in ROWS.items() if row["places"] == "dependencies"}
 REGIONS = ("us-east-1", "us-west-2", "eu-west-1")
-FILES = sorted(CATALOG.glob("*.yaml"))
 RAFT = {
     "name": "common",
     "cluster": {"nodes": 3},
@@ -73,8 +72,8 @@ def assert_every_row_is_run_or_left_out(path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
-def test_it_fits_every_built_in_experiment(path: Path) -> None:
+@pytest.mark.parametrize("path", VARIED_FILES, ids=lambda path: path.stem)
+def test_it_fits_a_built_in_experiment(path: Path) -> None:
     assert_every_row_is_run_or_left_out(path)
 
 
@@ -120,7 +119,9 @@ def test_faults_reach_every_kind_of_server_and_link(counts: list[int], settings:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", [path for path in FILES if "\nservices:" in path.read_text()], ids=lambda p: p.stem)
+@pytest.mark.parametrize(
+    "path", [path for path in VARIED_FILES if "\nservices:" in path.read_text()], ids=lambda p: p.stem
+)
 def test_services_that_exchange_messages_have_a_link(path: Path) -> None:
     spec = load_spec(path)
     for point in {point.variant: point for point in spec.points}.values():

@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 from support.command import splitbrain
+from support.plans.varied_files import VARIED_FILES
 
 from splitbrain import run
 from splitbrain.experiments.define.plan.unfold import unfold
-from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import read_tree, tree_of
 from splitbrain.experiments.define.spec.load import load_spec, spec_of
 from splitbrain.experiments.define.spec.points import BUILT_IN
@@ -38,8 +38,8 @@ def assert_every_row_is_run_or_left_out(path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
-def test_it_fits_every_built_in_experiment(path):
+@pytest.mark.parametrize("path", VARIED_FILES, ids=lambda path: path.stem)
+def test_it_fits_a_built_in_experiment(path):
     assert_every_row_is_run_or_left_out(path)
 
 
