@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import uuid
 from collections.abc import Callable, Iterator
-from itertools import chain
+from itertools import chain, cycle, product
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,6 +15,7 @@ import pytest
 from support.command import LONG, SMALL, ended, splitbrain, start, write
 from support.fabrics.processes import processes_marked
 from support.requirements import require
+from support.search import sized
 from support.stores.listing import runs
 from support.waiting import until
 
@@ -113,13 +114,18 @@ ON_RAY = {
     "side by side": (("run", "--repeat", "3", "--jobs", "2"), are_warm(2)),
     "judged after Ray": (("run",), is_judged),
 }
-MOMENTS = [
-    *(pytest.param(arguments, is_due, id=name) for name, (arguments, is_due) in ON_SIMULATOR.items()),
-    *(
-        pytest.param((*arguments, "--fabric", "ray"), is_due, id=name, marks=pytest.mark.ray)
-        for name, (arguments, is_due) in ON_RAY.items()
-    ),
-]
+SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+
+
+def cases() -> Iterator[object]:
+    """Ray takes seconds to start, so only a search tries all signals at each of its moments."""
+    for name, number in product(ON_SIMULATOR, SIGNALS):
+        yield pytest.param(*ON_SIMULATOR[name], number, id=f"{name}-{number.name}")
+    for name, number in sized(zip(ON_RAY, cycle(SIGNALS)), search=product(ON_RAY, SIGNALS)):
+        arguments, is_due = ON_RAY[name]
+        yield pytest.param(
+            (*arguments, "--fabric", "ray"), is_due, number, id=f"{name}-{number.name}", marks=pytest.mark.ray
+        )
 
 
 @pytest.fixture
@@ -158,8 +164,7 @@ def assert_ends_well(process: subprocess.Popen[str], scene: Scene) -> None:
         assert splitbrain("show", run.path, store=scene.store).code == 0
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP], ids=lambda number: number.name)
-@pytest.mark.parametrize(("arguments", "is_due"), MOMENTS)
+@pytest.mark.parametrize(("arguments", "is_due", "number"), list(cases()))
 def test_a_signal_leaves_no_traceback_and_no_process_but_the_metrics(
     arguments: tuple[str, ...], is_due: Callable[[Scene], bool], number: int, scene: Scene
 ) -> None:

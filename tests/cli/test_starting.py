@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 from support.command import TWO, refused, splitbrain, write
+from support.search import sized
 
 from splitbrain.experiments.cli import COMMANDS
 from splitbrain.experiments.cli.tools.replay_difference import difference
@@ -52,7 +53,7 @@ def test_the_help_names_every_command_on_one_screen():
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [1, pytest.param(30, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("seeds", [1, pytest.param(sized(5, search=30), marks=pytest.mark.slow)])
 def test_the_expectations_of_raft_vs_dynamo_hold(seeds):
     result = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds, "--json")
     assert (result.code, len(result.document["runs"])) == (0, 2 * seeds)

@@ -16,6 +16,7 @@ from multiprocessing import get_context
 import pytest
 from support.command import splitbrain
 from support.interrupted import as_if_never_run
+from support.search import sized
 from support.toolchains import needs_stepper
 
 from splitbrain.experiments.tools.capacity.tip.probes import Probes
@@ -221,7 +222,7 @@ def test_the_list_of_groups_names_a_changed_data_file(tmp_path):
 def test_any_series_of_edits(tmp_path, command, files):
     project, rng = Project(tmp_path, command, files), random.Random(command)
     steps = list(product(files, (False, True)))
-    for name, is_interrupted in rng.sample(steps, len(steps)):
+    for name, is_interrupted in rng.sample(steps, len(steps))[: sized(3, search=len(steps))]:
         project.call(is_interrupted=is_interrupted)
         project.edit(name, rng.choice((1, 2, 3)))
         project.check()

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from support.command import ended, splitbrain, start
+from support.search import IS_SEARCH
 
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring import members_of
@@ -44,6 +45,7 @@ def test_only_two_servers_that_share_keys_cause_an_outage(tmp_path, variant):
 
 
 @pytest.mark.ray
+@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: 60 servers need an idle machine")
 @pytest.mark.parametrize("variant", TOKENS)
 def test_sixty_servers_on_ray_agree_with_the_simulator(tmp_path, variant):
     command = "run", "virtual-nodes", "--variant", variant, "--set", "cluster.nodes=60", "--json"

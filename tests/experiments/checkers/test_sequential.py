@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from support.histories.replicated_registers import lagging
 from support.histories.small import operation
+from support.search import sized
 
 import splitbrain
 from splitbrain.actors.history import Operation
@@ -76,7 +77,9 @@ def drawn(seed: int, longest: int) -> tuple[list[Operation], Any]:
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize(("seeds", "longest"), [(1_200, 11), pytest.param(30_000, 16, marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    ("seeds", "longest"), [(1_200, 11), pytest.param(sized(4_000, search=30_000), 16, marks=pytest.mark.slow)]
+)
 def test_a_history_is_valid_iff_some_interleaving_explains_it(seeds: int, longest: int) -> None:
     seen = Counter[Any]()
     for seed in range(seeds):

@@ -4,6 +4,7 @@ from math import exp
 from random import Random
 
 import pytest
+from support.search import sized
 from support.stores.compared_runs import compared, side, stored
 
 from splitbrain.experiments.compare import Runs, compare_sides
@@ -87,7 +88,7 @@ def test_a_value_without_a_unit_is_stated_as_a_change() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [3, 5])
+@pytest.mark.parametrize("seeds", sized([3], search=[3, 5]))
 def test_equal_systems_pass_at_the_stated_rate(seeds: int) -> None:
     """One variant's median has two modes far apart, and the other loses writes in some seeds."""
     luck, trials = Random(seeds), 1000

@@ -4,13 +4,14 @@ The runs are made up. Most of a run's noise comes from its seed, as in real runs
 """
 
 from collections.abc import Callable, Sequence
-from itertools import product
+from itertools import cycle, product
 from math import exp, sqrt
 from random import Random
 from statistics import fmean
 from typing import Any, NamedTuple
 
 import pytest
+from support.search import sized
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare import Comparison, Runs, by_point, compare_sides
@@ -116,8 +117,9 @@ def test_false_alarms_and_intervals_keep_their_rates(name: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("noise", NOISES)
-@pytest.mark.parametrize("name", SHAPES)
+@pytest.mark.parametrize(
+    ("name", "noise"), sized(list(zip(SHAPES, cycle(NOISES))), search=list(product(SHAPES, NOISES)))
+)
 def test_they_do_so_for_each_kind_of_noise(name: str, noise: str) -> None:
     found = rates(SHAPES[name], [noise] * 2000)
     print(f"{name}, {noise}: false alarms {found[0]:.1%}, misses {found[1]:.1%}")
@@ -130,7 +132,7 @@ def reports_a_change(comparison: Comparison) -> bool:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("trials", [100, pytest.param(3000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("trials", sized([100], search=[100, 3000]))
 def test_the_rate_holds_for_many_sides_metrics_and_verdicts_together(trials: int) -> None:
     """Of the metrics one varies too little to matter and two are not shown; a fifth of the seeds has a violation."""
     luck, spreads = Random(trials), {"latency_p99_ms": 0.3, "latency_p50_ms": 0.003, "retries": 0.3, "made_up": 0.3}

@@ -11,6 +11,7 @@ from statistics import fmean
 import msgspec
 import pytest
 from support.command import write
+from support.search import IS_SEARCH, sized
 from support.stores.changed_cells import changed_cells
 from support.stores.compare_pool import slim
 
@@ -49,7 +50,7 @@ def _tables_read_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(tested, "classified_table", lambda run: read(run.path))
 
 
-@pytest.fixture(scope="module", params=FILES)
+@pytest.fixture(scope="module", params=sized(["hunt-raft"], search=FILES))
 def pool(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Pool:
     store: Path = tmp_path_factory.mktemp("pool")
     found: Pool = {}
@@ -125,7 +126,7 @@ variants:
 """
 
 
-@pytest.mark.timeout(0)
+@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: test_users.py measures this rate on made-up runs")
 def test_equal_sides_seldom_differ_in_a_group_of_users(tmp_path: Path) -> None:
     """The first leader and the crashed server vary by seed. Paired sides differ by a millisecond of timeout."""
     plans = unfold(load_spec(write(tmp_path, REGIONS)), fabric="sim")

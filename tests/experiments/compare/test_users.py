@@ -161,6 +161,7 @@ def test_a_side_without_faults_is_cut_like_one_whose_times_vary():
 @pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 50], ids=["paired", "unpaired"])
 @pytest.mark.parametrize("seeds", [5, 8])
+@pytest.mark.sampled(every=3)
 def test_equal_sides_seldom_differ(seeds, first):
     """Paired runs are independent here, which is the worst case."""
     luck, pool = Random(seeds), tables(0, seeds=100, faults=3)
@@ -173,6 +174,7 @@ def test_equal_sides_seldom_differ(seeds, first):
 @pytest.mark.slow
 @pytest.mark.parametrize("first", [0, 50], ids=["paired", "unpaired"])
 @pytest.mark.parametrize(("kind", "window"), [("slow", None), ("slow", 31), ("slow", 60), ("down", 31), ("down", 62)])
+@pytest.mark.sampled(every=3)
 def test_eight_seeds_find_one_group_among_nine_regions_and_forty_faults(kind, window, first):
     comparison = compared(tables(0, **NINE), tables(first, [Harm(kind, 4, "write", window)], **NINE), first=first)
     assert fails(comparison)

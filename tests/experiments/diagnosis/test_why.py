@@ -2,6 +2,7 @@
 
 import msgspec
 import pytest
+from support.search import IS_SEARCH, sized
 
 from splitbrain.benchmarks.why import diagnosed, hidden_cause, plans, scored
 from splitbrain.benchmarks.why_faults import DEVELOPED_ON, HELD_OUT
@@ -88,11 +89,22 @@ def test_it_says_the_same_of_a_run_whose_schedule_is_gone(tmp_path):
 @pytest.mark.slow
 def test_hidden_causes_are_found():
     """The figures of `splitbrain bench why`, with other seeds."""
-    wrong = [plan.seed for plan in plans(30_001, spikes=100, calm=10) if diagnosed(plan).cause != hidden_cause(plan)]
-    assert len(wrong) <= 5
+    drawn = plans(30_001, spikes=sized(10, search=100), calm=sized(1, search=10))
+    wrong = [plan.seed for plan in drawn if diagnosed(plan).cause != hidden_cause(plan)]
+    assert len(wrong) <= sized(1, search=5)
 
 
 @pytest.mark.slow
+def test_most_faults_in_ordinary_files_get_their_cause():
+    """Seven seeds in a row have one file and seven faults, so every eighth seed has the next file and fault."""
+    files = (*DEVELOPED_ON, *HELD_OUT)
+    scores = scored(files, range(30_001, 30_316, 8)[: len(files)], lambda _: None)
+    assert scores["wrong"] <= 1, scores
+    assert scores["right"] > scores["unclear"], scores
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: so small a rate needs hundreds of runs")
 def test_a_wrong_cause_is_named_for_under_2_of_100_faults_in_ordinary_files():
     scores = scored((*DEVELOPED_ON, *HELD_OUT), range(30_001, 30_316), lambda _: None)
     assert scores["wrong"] < 0.02 * scores.total(), scores

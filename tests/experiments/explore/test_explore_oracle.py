@@ -7,6 +7,7 @@ the protocol's bug. A second search forbids traces that it has not seen, which m
 from collections import Counter
 from copy import copy
 from inspect import getfile
+from itertools import cycle, product
 from random import Random
 
 import pytest
@@ -22,6 +23,7 @@ from support.drawn_protocol import (
     WithSleeps,
     WithTimers,
 )
+from support.search import sized
 
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.order_steps import OrderStep
@@ -148,6 +150,11 @@ class Family:
         run.follow(rng.choice(choices or [[]]))
 
 
+def paired_with_kinds(values):
+    """Each kind with the next of the values, and in a search with all."""
+    return sized(list(zip(KINDS, cycle(values))), search=list(product(KINDS, values)))
+
+
 def verdict_of(target):
     search, stop = searched(target, Limits(states=20_000))
     if stop == "violation":
@@ -184,8 +191,7 @@ def test_it_does_so_under_other_rules(tmp_path, rules):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.parametrize("rules", RULES)
+@pytest.mark.parametrize(("kind", "rules"), paired_with_kinds(RULES))
 def test_it_gives_no_false_proof_under_other_rules(tmp_path, capsys, kind, rules):
     counts = Counter()
     for index, shape in enumerate(SHAPES):
@@ -196,8 +202,7 @@ def test_it_gives_no_false_proof_under_other_rules(tmp_path, capsys, kind, rules
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.parametrize("batch", range(14))
+@pytest.mark.parametrize(("kind", "batch"), paired_with_kinds(range(14)))
 def test_it_gives_no_false_proof_and_can_mostly_tell(tmp_path, capsys, kind, batch):
     family = Family(tmp_path, kind, SHAPES[batch % len(SHAPES)])
     counts = verdicts(family, range(batch * BATCH, (batch + 1) * BATCH))

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from support.search import sized
 
 from splitbrain.experiments.measure.checkers import foreign
 from splitbrain.experiments.measure.checkers.foreign import INVARIANTS, Options
@@ -196,8 +197,8 @@ def test_a_json_key_may_have_escapes(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-def test_twenty_thousand_broken_histories_are_judged_or_refused(tmp_path: Path) -> None:
-    run(tmp_path, range(20_000))
+def test_many_broken_histories_are_judged_or_refused(tmp_path: Path) -> None:
+    run(tmp_path, range(sized(4_000, search=20_000)))
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 5, 7, 11])

@@ -8,6 +8,7 @@ import pytest
 import yaml
 from support.command import ROOT, ended, splitbrain, start
 from support.planted import CRASH, DUPLICATE, experiment
+from support.search import sized
 
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.load import read_extended
@@ -108,7 +109,7 @@ RIGHT_FILES += sorted((ROOT / "tests" / "blind").glob("*/*.yaml"))
 @pytest.mark.parametrize("sets", [{}, {"final": "{wait: 5s}"}], ids=["", "final"])
 @pytest.mark.parametrize("path", RIGHT_FILES, ids=lambda path: path.stem)
 def test_no_right_system_is_accused(path, sets):
-    progress = searched(read_target(path, sets=sets), Effort(runs=12, orders=8, jobs=1))
+    progress = searched(read_target(path, sets=sets), Effort(runs=sized(2, search=12), orders=8, jobs=1))
     assert ([found.violated for found in progress.found if found.order], progress.orders.unconfirmed) == ([], 0)
 
 

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.histories.long import lengthened
 from support.histories.made import FAR, MS, NEAR, TOPOLOGY, fault, operation, recording
+from support.search import sized
 
 import splitbrain
 from splitbrain.experiments.measure.metrics import METRICS, columns, measure, recoveries
@@ -128,14 +129,14 @@ def assert_recoveries_agree(run, rows):
     assert computed == {label: (ms, is_bound) for _, label, ms, is_bound in rows}
 
 
-@settings(deadline=None, phases=NO_SHRINKING)
+@settings(max_examples=sized(40, search=100), deadline=None, phases=NO_SHRINKING)
 @given(runs(), st.sampled_from(OF_PHASES), st.sampled_from([None, NEAR, FAR]), st.sampled_from([None, "read"]))
 def test_a_group_has_in_each_phase_the_value_of_the_query(run, metric, region, function):
     if function is None or any(each.function == function for each in run.history):
         assert_agree(measure(run), lambda sql: stored(run).execute(sql).fetchall(), metric, region, function)
 
 
-@settings(deadline=None, phases=NO_SHRINKING)
+@settings(max_examples=sized(25, search=100), deadline=None, phases=NO_SHRINKING)
 @given(runs())
 def test_each_fault_has_the_recovery_of_the_query(run):
     assert_recoveries_agree(run, stored(run).execute(whole_query(RECOVERY)).fetchall())

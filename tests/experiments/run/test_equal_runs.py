@@ -129,6 +129,7 @@ def test_a_used_store_gives_the_files_of_fresh_runs_also_after_the_old_ones_are_
     ],
     ids=["raft", "dynamo", "services"],
 )
+@pytest.mark.sampled(every=2)
 def test_the_common_scenarios_equal_fresh_runs(design):
     file = {
         "name": "common",

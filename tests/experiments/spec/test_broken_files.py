@@ -10,6 +10,7 @@ import yaml
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from support.plans.from_schema import SCHEMA, Broken, allowed, broken, valid
+from support.search import sized
 
 from splitbrain.experiments.define.plan import encode
 from splitbrain.experiments.define.plan.plan import decode
@@ -22,7 +23,7 @@ pytestmark = pytest.mark.costly
 VALIDATOR = jsonschema.Draft202012Validator(SCHEMA)
 QUIET = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.filter_too_much]
 few = settings(max_examples=125, deadline=None, suppress_health_check=QUIET)
-many = settings(max_examples=5_000, deadline=None, suppress_health_check=QUIET)
+many = settings(max_examples=sized(500, search=5_000), deadline=None, suppress_health_check=QUIET)
 
 
 def read(data: bytes) -> Spec | list[Problem]:
@@ -119,9 +120,9 @@ def test_a_file_of_overwritten_bytes_never_ends_in_a_traceback(case: Broken, fli
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(7200)
-class TestTwentyThousand:
-    """The same four, 5,000 files each."""
+@pytest.mark.timeout(sized(900, search=7200))
+class TestManyFiles:
+    """The same four, on more files."""
 
     @given(valid())
     @many

@@ -74,7 +74,7 @@ def test_a_round_timeout_keeps_its_delay_within_five_percent(timeout_ms):
 
 
 def test_a_ring_is_hit_at_the_server_with_the_most_keys():
-    """Of nine servers, n8 holds the most of the eight keys. The long test below finds such servers by runs."""
+    """Of nine servers, n8 holds the most of the eight keys. The slow test below finds such servers by runs."""
     (plan,) = plans_of(RING, "kill")
     assert (plan.scenario.place, plan.chaos[0].settings["nodes"]) == ("busiest", ("n8",))
 

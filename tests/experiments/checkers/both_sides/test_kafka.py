@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 from support.histories.kafka_logs import FUNCTIONS, LAST_READER, RARE, correct_history, unfinished_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
+from support.search import sized
 
 from splitbrain.actors.request_formats import Policy
 from splitbrain.experiments.measure.checkers.messages.kafka import KAFKA, kafka
@@ -205,7 +206,9 @@ PLANTERS = (
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 5_000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "seeds", [range(60), pytest.param(range(60, sized(500, search=5_000)), marks=pytest.mark.slow)]
+)
 def test_a_correct_history_is_never_accused(seeds: range) -> None:
     for seed in seeds:
         verdict, early = kafka(correct_history(seed)), kafka(unfinished_history(seed))

@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 from support.histories.broker_logs import NUMBERLESS, POLICIES, correct_history
 from support.histories.planted_anomalies import History, Planter, assert_found, edited, followed
+from support.search import sized
 
 from splitbrain.experiments.measure.checkers.messages.log import MESSAGES, messages
 
@@ -110,7 +111,9 @@ PLANTERS = (
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 3_000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "seeds", [range(40), pytest.param(range(40, sized(400, search=3_000)), marks=pytest.mark.slow)]
+)
 @pytest.mark.parametrize("policy", [None, *POLICIES])
 def test_a_correct_history_is_never_accused(seeds: range, policy: Any) -> None:
     for seed in seeds:

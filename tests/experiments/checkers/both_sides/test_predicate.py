@@ -8,6 +8,7 @@ from support.histories.planted_transactions import (
     assert_never_passed,
     planters,
 )
+from support.search import sized
 
 from splitbrain.experiments.measure.checkers.transactions.predicate import PREDICATE, predicate
 
@@ -15,7 +16,7 @@ slow = pytest.mark.slow
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 1_000), marks=slow)])
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, sized(200, search=1_000)), marks=slow)])
 def test_a_correct_history_is_valid(seeds: range) -> None:
     for seed in seeds:
         assert_never_accused(predicate, PREDICATES, seed, ["strict-serializable"])

@@ -11,6 +11,7 @@ import pytest
 from msgspec.structs import replace
 from support.histories.made import recording
 from support.histories.siblings import Made, Write, correct_history
+from support.search import sized
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
@@ -18,7 +19,7 @@ from splitbrain.experiments.measure.checkers import CHECKERS
 
 OF_LAST_READS = ("writes-kept", "deletes-final", "no-false-siblings")
 ALL = (*OF_LAST_READS, "writes-visible", "deletes-visible", "context-sessions")
-SEEDS = [range(120), pytest.param(range(120, 4000), marks=pytest.mark.slow)]
+SEEDS = [range(120), pytest.param(range(120, sized(500, search=4000)), marks=pytest.mark.slow)]
 SITES = 4  # planted in each history, one at a time
 
 

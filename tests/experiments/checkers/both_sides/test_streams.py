@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from support.histories.event_stores import Row, page, streams_history
 from support.histories.planted_anomalies import History, Planter, assert_found, followed
+from support.search import sized
 
 from splitbrain.experiments.measure.checkers.history.streams import STREAMS, streams
 
@@ -92,7 +93,9 @@ PLANTERS = (
 )
 
 
-@pytest.mark.parametrize("seeds", [range(100), pytest.param(range(100, 10_000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "seeds", [range(100), pytest.param(range(100, sized(1_000, search=10_000)), marks=pytest.mark.slow)]
+)
 def test_a_correct_history_is_never_accused(seeds: range) -> None:
     for seed in seeds:
         verdict = streams(streams_history(seed))

@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.histories.small import MACHINES, comes_first, drawn, has_an_order, intervals, is_observed, operation
+from support.search import sized
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.linearizable import linearizable
@@ -27,8 +28,8 @@ def test_a_model_judges_small_histories_as_brute_force_does(model: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", sorted(MACHINES))
-def test_a_model_judges_twenty_thousand_small_histories_as_brute_force_does(model: str) -> None:
-    compare(model, 20_000)
+def test_a_model_judges_many_small_histories_as_brute_force_does(model: str) -> None:
+    compare(model, sized(1_000, search=20_000))
 
 
 def compare(model: str, examples: int) -> None:

@@ -9,6 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.histories.atomic_registers import register_history
 from support.histories.long import on_disk
+from support.search import sized
 
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.topology import Topology
@@ -89,8 +90,8 @@ def test_windows_judge_as_the_whole_does(monkeypatch):
 
 
 @pytest.mark.slow
-def test_windows_judge_twenty_thousand_histories_as_the_whole_does(monkeypatch):
-    assert compare(20_000, monkeypatch)[False] > 100
+def test_windows_judge_many_histories_as_the_whole_does(monkeypatch):
+    assert compare(sized(2_000, search=20_000), monkeypatch)[False] > 100
 
 
 @pytest.mark.costly

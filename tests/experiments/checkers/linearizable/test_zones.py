@@ -8,6 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from support.histories.small import MACHINES, drawn, has_an_order, intervals, is_observed, operation
+from support.search import sized
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.columns import columns_of
@@ -69,8 +70,8 @@ def test_zones_judge_as_brute_force_and_the_search_do() -> None:
 
 
 @pytest.mark.slow
-def test_zones_judge_fifty_thousand_histories_as_brute_force_does() -> None:
-    compare(50_000)
+def test_zones_judge_many_histories_as_brute_force_does() -> None:
+    compare(sized(3_000, search=50_000))
 
 
 @settings(max_examples=400, deadline=None, database=None)

@@ -3,6 +3,7 @@
 import pytest
 from support.histories.isolation import AXIOMS, COMMITTED, keeps, weakly_isolated
 from support.histories.transactions import Txn, as_registers, at_once, history_of, in_turn
+from support.search import sized
 
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.transactions import observed, visibility
@@ -12,7 +13,9 @@ from splitbrain.experiments.measure.checkers.transactions.rw_register import rw_
 
 
 @pytest.mark.costly
-@pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 1_000), marks=pytest.mark.slow)])
+@pytest.mark.parametrize(
+    "seeds", [range(12), pytest.param(range(12, sized(112, search=1_000)), marks=pytest.mark.slow)]
+)
 @pytest.mark.parametrize(
     ("model", "deletes"),
     [("list-append", False), ("rw-register", False), ("rw-register", True), ("predicate", False), ("predicate", True)],
