@@ -5,6 +5,7 @@ import os
 import pytest
 from support.command import refused, splitbrain
 from support.requirements import skip_without
+from support.search import sized
 
 from splitbrain.benchmarks import instructions
 from splitbrain.benchmarks.store import ROOT
@@ -82,7 +83,9 @@ def test_the_short_runs_are_a_valid_experiment(tmp_path):
 @pytest.mark.timeout(1800)
 @skip_without("valgrind")
 def test_the_same_code_takes_the_same_instructions(monkeypatch):
-    monkeypatch.delitem(instructions.JOBS, "short_runs")  # it would add minutes, and is counted like the others
+    # A job takes up to minutes, and all are counted in the same way.
+    jobs = sized(["one_operation"], search=[job for job in instructions.JOBS if job != "short_runs"])
+    monkeypatch.setattr(instructions, "JOBS", {job: instructions.JOBS[job] for job in jobs})
     figures = splitbrain("bench", "instructions", "--baseline", ROOT, "--json").document["figures"]
-    ratios = [figures[f"{job}_ratio_to_baseline"] for job in instructions.JOBS]
-    assert ratios == pytest.approx([1] * 5, abs=0.02)
+    ratios = [figures[f"{job}_ratio_to_baseline"] for job in jobs]
+    assert ratios == pytest.approx([1] * len(jobs), abs=0.02)

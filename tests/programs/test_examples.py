@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from support.command import ROOT, refused, splitbrain
 from support.requirements import require
+from support.search import sized
 from support.toolchains import needs_stepper
 
 from splitbrain.experiments.define.examples import SUFFIXES, source_of
@@ -57,8 +58,9 @@ def test_the_experiment_passes_in_virtual_time(folder):
 
 @needs_stepper
 @pytest.mark.slow
-def test_ten_runs_of_a_seed_have_one_digest(folder):
-    (digest,) = {splitbrain("run", folder / "mine.yaml", "--json").document["runs"][0]["digest"] for _ in range(10)}
+def test_the_runs_of_a_seed_have_one_digest(folder):
+    results = [splitbrain("run", folder / "mine.yaml", "--json") for _ in range(sized(3, search=10))]
+    (digest,) = {result.document["runs"][0]["digest"] for result in results}
     assert digest
 
 
@@ -73,7 +75,7 @@ def test_a_hunt_finds_the_mistake(folder):
 @needs_stepper
 @pytest.mark.slow
 def test_a_hunt_finds_nothing_in_the_right_node(folder):
-    result = maelstrom("hunt", folder / "broadcast", "--runs 30 --budget 10m --jobs 1")
+    result = maelstrom("hunt", folder / "broadcast", f"--runs {sized(4, search=30)} --budget 10m --jobs 1")
     assert result.code == 0, result
 
 
@@ -88,7 +90,7 @@ def test_the_broadcast_node_passes_in_real_time(folder):
 def test_the_benchmark_measures_each_language():
     for tool in TOOLS.values():
         require(tool)
-    results = splitbrain("bench", "programs", "--json").document["figures"]
+    results = splitbrain("bench", "programs", *sized(["--small"], search=[]), "--json").document["figures"]
     for language in SUFFIXES:
         assert min(results[f"{language}_{name}"] for name in ("times_real_time", "echo_message_ms")) > 0
 

@@ -7,12 +7,14 @@ import pytest
 import yaml
 from support.command import splitbrain
 from support.maelstrom import maelstrom
+from support.search import sized
 from support.toolchains import needs_stepper
 
 from splitbrain.experiments.tools.search.hunt.swarm import draw_document, swarm_of
 
 pytestmark = [pytest.mark.costly, needs_stepper]
 NEMESES = ("", "--nemesis none")
+RUNS = sized(5, search=15)  # of a hunt that must find nothing
 
 
 @pytest.fixture(autouse=True)
@@ -112,7 +114,7 @@ def test_a_server_that_hangs_is_found():
     ],
 )
 def test_a_right_program_is_not_accused(line):
-    said = hunt(f"{line} --node-count 3 --runs 15")
+    said = hunt(f"{line} --node-count 3 --runs {RUNS}")
     assert said.code == 0, said.out
 
 
@@ -120,4 +122,4 @@ def test_a_right_program_is_not_accused(line):
 def test_a_program_that_is_only_slow_is_not_accused():
     line = "-w broadcast --node-count 2 --time-limit 5 --rate 20 --nemesis partition"
     assert maelstrom(f"test {line}", "challenge_node.py", "slow").code == 1
-    assert hunt(f"{line} --runs 15", "slow").code == 0
+    assert hunt(f"{line} --runs {RUNS}", "slow").code == 0

@@ -10,6 +10,7 @@ import edn_format
 import pytest
 from support.command import splitbrain
 from support.maelstrom import maelstrom
+from support.search import sized
 from support.toolchains import needs_stepper
 
 pytestmark = [pytest.mark.costly, needs_stepper]
@@ -172,28 +173,28 @@ def test_only_messages_between_servers_have_the_latency(shape, longest):
 
 BROADCAST = "-w broadcast --time-limit 20 --node-count"
 TRANSACTIONS = "-w txn-rw-register --time-limit 20 --rate 1000 --concurrency 2n --availability total --node-count"
+CHALLENGES = [
+    "-w echo --node-count 1 --time-limit 10",
+    "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
+    f"{BROADCAST} 1 --rate 10",
+    f"{BROADCAST} 25 --rate 100 --latency 100 --nemesis partition",
+    "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
+    "-w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000",
+    f"{TRANSACTIONS} 1 --consistency-models read-uncommitted",
+    f"{TRANSACTIONS} 2 --consistency-models read-committed \u2013-nemesis partition",
+]
+SIMILAR_CHALLENGES = [
+    f"{BROADCAST} 5 --rate 10",
+    f"{BROADCAST} 5 --rate 10 --nemesis partition",
+    f"{BROADCAST} 25 --rate 100 --latency 100",
+    "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
+    f"{TRANSACTIONS} 2 --consistency-models read-uncommitted",
+    f"{TRANSACTIONS} 2 --consistency-models read-uncommitted --nemesis partition",
+]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "line",
-    [
-        "-w echo --node-count 1 --time-limit 10",
-        "-w unique-ids --time-limit 30 --rate 1000 --node-count 3 --availability total --nemesis partition",
-        f"{BROADCAST} 1 --rate 10",
-        f"{BROADCAST} 5 --rate 10",
-        f"{BROADCAST} 5 --rate 10 --nemesis partition",
-        f"{BROADCAST} 25 --rate 100 --latency 100",
-        f"{BROADCAST} 25 --rate 100 --latency 100 --nemesis partition",
-        "-w g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition",
-        "-w kafka --node-count 1 --concurrency 2n --time-limit 20 --rate 1000",
-        "-w kafka --node-count 2 --concurrency 2n --time-limit 20 --rate 1000",
-        f"{TRANSACTIONS} 1 --consistency-models read-uncommitted",
-        f"{TRANSACTIONS} 2 --consistency-models read-uncommitted",
-        f"{TRANSACTIONS} 2 --consistency-models read-uncommitted --nemesis partition",
-        f"{TRANSACTIONS} 2 --consistency-models read-committed \u2013-nemesis partition",
-    ],
-)
+@pytest.mark.parametrize("line", sized(CHALLENGES, search=CHALLENGES + SIMILAR_CHALLENGES))
 def test_the_commands_of_gossip_glomers(line):
     said = maelstrom(f"test {line}")
     assert (said.code, said.out.splitlines()[-1]) == (0, "Everything looks good!")

@@ -1,4 +1,4 @@
-"""The stepper, driven through its own protocol. The long tests repeat all of it under ASan and UBSan."""
+"""The stepper, driven through its own protocol. The slow tests repeat all of it under ASan and UBSan."""
 
 import os
 import struct
