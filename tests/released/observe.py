@@ -69,7 +69,7 @@ def built_in(name):
 def planned(name, *sets):
     """Each variant of a built-in experiment with these overrides in its base, and the number of its workloads.
 
-    As `--set` values they would replace those of the variants, and make these equal. The changelog withdraws that.
+    As `--set` values they would replace those of the variants, and make these equal, which is refused.
     """
     path = Path(built_in(name))
     tree = with_overrides(read_extended(path), overrides(Changes(sets=sets, repeat=1)))

@@ -309,10 +309,8 @@ def test_a_flight_is_replayed(store):
 @pytest.mark.costly
 @pytest.mark.parametrize("script", sorted(LAST.glob("programs/**/from_python.py")), ids=lambda path: path.parent.name)
 def test_programs_of_the_last_release_run(script, tmp_path):
-    """Its documents' examples: from Python, and systems, services, faults and mutants of one's own."""
+    """Its documents' examples: the library, a mutant of one's own, and the choice of a design for an objective."""
     folder = shutil.copytree(script.parent, tmp_path / "programs")
-    (folder / "experiments").mkdir()
-    (folder / "experiments" / "catalog").symlink_to(ROOT / "experiments" / "catalog")
     done = subprocess.run(
         [sys.executable, script.name],
         cwd=folder,
@@ -322,8 +320,6 @@ def test_programs_of_the_last_release_run(script, tmp_path):
         check=False,
     )
     assert done.returncode == 0, done.stderr
-    for file in folder.glob("*.yaml"):
-        command("run", file, store=tmp_path)
     if (folder / "mine.py").exists():
         mutant = f"system.raft.mutant={folder / 'mine.py'}:AnswersTooSoon"
         command("run", ROOT / "experiments/catalog/leader-election.yaml", "--set", mutant, store=tmp_path, codes=(0, 1))
@@ -424,3 +420,10 @@ def test_a_store_with_the_cache_of_a_release_gives_its_table_of_designs(store):
 @pytest.mark.parametrize("store", [RELEASED / "ec6ae12/store"], indirect=True, ids=release)
 def test_a_run_keeps_the_words_of_a_users_fault(store):
     assert "n1 muted" in command("show", "released-mute", store=store).out
+
+
+@pytest.mark.costly
+@pytest.mark.parametrize("store", [RELEASED / "37106d1/store"], indirect=True, ids=release)
+def test_a_group_keeps_its_decision(store):
+    designs = command("show", "released-sessions", "--json", store=store).document["decision"]["designs"]
+    assert {design["design"]: design["meets"] for design in designs} == {"eager": True, "patient": False}

@@ -14,8 +14,6 @@ from pathlib import Path
 import pytest
 from support.command import ROOT
 
-from splitbrain.actors.removed_settings import ALWAYS
-
 PACKED = ROOT / "tests" / "released"
 RELEASES = (
     "8c98307",
@@ -29,6 +27,7 @@ RELEASES = (
     "49eeb5e",
     "ec6ae12",
     "22c26c8",
+    "37106d1",
 )
 """Oldest first."""
 
@@ -84,17 +83,11 @@ def observed(scenario, folder):
     return {step: set(facts) for step, facts in json.loads((folder / "observed.json").read_text()).items()}
 
 
-def is_promised(fact):
-    """Whether a fact is neither incidental nor about a removed setting."""
-    is_removed = fact.partition(" ")[0].rpartition(".")[2] in ALWAYS
-    return not is_removed and not INCIDENTAL.search(fact)
-
-
 def assert_none_lost(lost, advice=""):
     """Fail with the first few facts of each step that no longer hold."""
     lines = []
     for step, facts in lost.items():
-        if promised := sorted(filter(is_promised, facts), key=len):
+        if promised := sorted((fact for fact in facts if not INCIDENTAL.search(fact)), key=len):
             lines.append(f"`{step[:100]}` lost {len(promised)} facts: {'; '.join(promised[:12])}")
     if lines:
         pytest.fail("\n".join([*lines, advice]), pytrace=False)

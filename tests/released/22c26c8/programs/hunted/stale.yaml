@@ -1,7 +1,0 @@
-name: released-stale
-defaults: 9
-cluster: {nodes: 3}
-system: {raft: {mutant: commit-without-majority}}
-workload: {register: {rate: 20/s}}
-duration: 1s
-check: [invariants]
