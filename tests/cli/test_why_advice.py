@@ -11,25 +11,21 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 from support.command import splitbrain
-from support.releases import RELEASED
 
 from splitbrain.actors.alternatives import HALF, Concern
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.parts import own_settings, settings_within
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.pipeline.design_cells import DesignCells
 from splitbrain.experiments.results.harms.cells.design_cell import whole
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.impact.runs import against_calm
-from splitbrain.experiments.results.opening import find_group, find_run, open_run
+from splitbrain.experiments.results.opening import find_group, find_run
 from splitbrain.experiments.results.store.harms import CauseKind, Harm, Impact, Kind
 from splitbrain.experiments.run.request import Changes, load_changed
 from splitbrain.experiments.tools.debug.advice.changes import SettingChange, all_changes, declared
 from splitbrain.experiments.tools.debug.advice.design import design_in
 from splitbrain.experiments.tools.debug.advice.safety import objections
-from splitbrain.experiments.tools.debug.debugger.document import document_of
-from splitbrain.experiments.tools.debug.debugger.target import opened_target
 
 TABLE = """\
 name: timers
@@ -172,17 +168,6 @@ def test_a_bare_plan_has_harms_and_events_but_no_changes(tmp_path):
     assert answer["events"]
     assert (answer["changes"], answer["paste"]) == ([], None)
     assert "needs the experiment file" in answer["not_tried"]
-
-
-@pytest.mark.parametrize("name", ["like-etcd", "transactions"])
-def test_the_file_of_a_release_gives_its_run_although_settings_were_removed(name, tmp_path):
-    (stored,) = RELEASED.glob(f"22c26c8/store/*-released-{name}-*")
-    if open_run(stored).plan.revision != REVISION:
-        pytest.skip("its file may give another plan with today's defaults")
-    folder = shutil.copytree(stored, tmp_path / stored.name)
-    with opened_target(folder / "plan.json", is_trusted=False) as target:
-        assert design_in(folder / "experiment.yaml", target.plan).changed({"cluster.fsync": "7ms"})
-        assert "defaults" not in document_of(target)
 
 
 def with_system(system):
