@@ -33,6 +33,7 @@ SIDE_BY_SIDE = $(SUBMAKE) --jobs=3 --keep-going
 JOBS = $$($(BIN)/python -c 'from splitbrain.cluster.available_cores import cores; print(min(cores(), 8))')
 LINTS = lint-python lint-js-and-c lint-imports lint-types
 PARTS = test-ray test-sim $(LINTS)
+# Has a file for each part that has passed. Each target has its own, since one may run during another.
 PASSED = .venv/passed
 FAILED_PARTS = $(filter-out $(shell ls $(PASSED)),$(PARTS))
 # For pytest, as in `make test OPTIONS=--random-order`.
@@ -160,11 +161,11 @@ test: test-parts ## lint, types and the fast tests: about 4 minutes
 	@echo "all passed: $(PARTS)"
 
 test-ci: ## the same with clang-tidy and all tests that are not slow: about 25 minutes
-	@$(SUBMAKE) test PARTS="$(PARTS) clang-tidy" SELECT="not slow" EXAMPLES=normal RAY_JOBS=2
+	@$(SUBMAKE) test PASSED=$(PASSED)-ci PARTS="$(PARTS) clang-tidy" SELECT="not slow" EXAMPLES=normal RAY_JOBS=2
 
 test-slow: ## the slow tests, or those in FOLDERS="tests/cli tests/ui": up to 2 hours
 	$(if $(WRONG_FOLDERS),$(error no such folder of tests: $(WRONG_FOLDERS); name one like tests/experiments/metrics))
-	@$(SUBMAKE) test PARTS="test-ray test-sim" SELECT=slow EXAMPLES=normal RAY_JOBS=2
+	@$(SUBMAKE) test PASSED=$(PASSED)-slow PARTS="test-ray test-sim" SELECT=slow EXAMPLES=normal RAY_JOBS=2
 
 test-parts: setup
 	@rm -rf $(PASSED) && mkdir $(PASSED)

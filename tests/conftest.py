@@ -21,8 +21,8 @@ from splitbrain.experiments.run.collecting import COLLECT_AFTER
 
 pytest_plugins = ["support.suite.isolation", "support.suite.tiers"]
 
-# A busy machine is no failure, hence no deadlines. CI tries the same examples each time, so that a red run is
-# the change's doing. `make test` tries fewer than the default of 100, and a search tries new ones.
+# A busy machine is no failure, hence no deadlines. Only a search draws examples from a new seed. But Hypothesis also
+# tries constants of the modules that are loaded, so a property must hold for every example, not only for today's.
 hypothesis.settings.register_profile("normal", deadline=None, derandomize=True)
 hypothesis.settings.register_profile("few", deadline=None, derandomize=True, max_examples=15)
 hypothesis.settings.register_profile("search", deadline=None, derandomize=False)

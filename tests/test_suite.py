@@ -22,6 +22,8 @@ TIERED = """
 sampled, cases = pytest.mark.sampled(every=2), pytest.mark.parametrize("case", range(3))
 
 def test_unmarked(): pass
+@pytest.mark.search
+def test_search(): pass
 @pytest.mark.ray
 def test_on_ray(): pass
 @sampled
@@ -41,7 +43,7 @@ def test_slow(case): pass
 @pytest.fixture
 def run_suite(tmp_path):
     (tmp_path / "conftest.py").write_text(CONFTEST)
-    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers =\n costly\n slow\n ray\n sampled\n")
+    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers =\n costly\n slow\n search\n ray\n sampled\n")
 
     def run(code, *options, examples="normal"):
         (tmp_path / "test_it.py").write_text(f"import os, signal, threading, pytest\n{code}")
@@ -70,7 +72,8 @@ def test_the_tiers_follow_the_marks(run_suite, marks, expected):
 
 
 def test_a_search_has_all_slow_cases(run_suite):
-    assert passed(run_suite(TIERED, "-m", "slow", examples="search")) == {"costly[1]", "slow[0]", "slow[1]", "slow[2]"}
+    expected = {"search", "costly[1]", "slow[0]", "slow[1]", "slow[2]"}
+    assert passed(run_suite(TIERED, "-m", "slow", examples="search")) == expected
 
 
 def test_a_case_keeps_its_tier_when_named_alone(run_suite):

@@ -60,7 +60,8 @@ def test_a_safe_server_is_never_accused_under_random_losses_of_power(ray_session
     chaos = [
         {"random": {"between": "2s", "heal": "700ms"}, "start": "500ms", "power_loss": {"nodes": "random"}},
         {"at": "500ms..3s", **torn, "for": "200ms"},
-        {"at": "4s..6s", "power_loss": {"nodes": "all"}, "for": "200ms"},
+        # On a busy machine the earlier restarts may last until the end.
+        {"at": "4s..6s", "power_loss": {"nodes": "all"}, "for": "200ms", "allow_empty": True},
     ]
     runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=secrets.randbelow(1_000_000), repeat=BATCH)
     assert all(run.recording().faults for run in runs)

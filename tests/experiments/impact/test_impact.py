@@ -17,6 +17,7 @@ from splitbrain.experiments.results.harms.cells.phrases import harm_text
 from splitbrain.experiments.results.harms.evidence.classes import classify
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.opening import open_run
+from splitbrain.experiments.results.periods.intervals import TOGETHER_NS
 from splitbrain.experiments.results.store.harms import VERSION, Cause, Harm
 from splitbrain.experiments.results.store.timeline import UserGroup
 
@@ -315,10 +316,11 @@ def odd_runs(draw):
 
 
 def has_requests_within(run, harm):
-    """Whether a request of a harm's users began and ended in one of its spans. No period states their last 150 ms."""
+    """Whether a request of a harm's users began and ended in one of its spans, and so can count nowhere else."""
     rows = run.requests.where(np.isin(run.requests.users, [USERS.index(group) for group in harm.users]))
     due_ms, ended_ms = rows.due_ns / 1e6, rows.ended_ns / 1e6
-    return any(((begin <= due_ms) & (due_ms < end - 150) & (ended_ms <= end)).any() for begin, end in harm.spans_ms)
+    edge_ms = TOGETHER_NS / 1e6  # a period does not report so short a part of an outage
+    return any(((begin <= due_ms) & (due_ms < end - edge_ms) & (ended_ms <= end)).any() for begin, end in harm.spans_ms)
 
 
 @given(odd_runs(), st.none() | odd_runs())

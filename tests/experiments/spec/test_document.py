@@ -1,5 +1,6 @@
 """YAML to trees: PyYAML's values where both read a text, and one clear refusal for what is no experiment."""
 
+import re
 import unicodedata
 from pathlib import Path
 from typing import Any
@@ -12,6 +13,7 @@ from hypothesis import strategies as st
 from splitbrain.experiments.define.spec.document import MAX_BYTES, MAX_DEPTH, MAX_VALUES, parse, read_tree, tree_of
 from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.tools.search.counterexample.finding import yaml_of
 
 WORDS = st.text(alphabet=st.characters(codec="utf-8", categories=("L", "N", "P", "S", "Zs")), max_size=12).map(
     lambda text: unicodedata.normalize("NFC", text).replace("\u00a0", " ")
@@ -34,10 +36,21 @@ def refused(text: str) -> list[Problem]:
 
 @given(MAPPINGS, st.booleans(), st.booleans())
 @example({"a": "1e3", "b": "-.5", "c": "٣"}, False, True)
-def test_what_pyyaml_writes_reads_as_pyyaml_reads_it(value: dict[str, Any], flow: bool, wide: bool) -> None:
-    """With the dumper that writes findings, since PyYAML alone leaves 1e3 unquoted, which is a number in YAML 1.2."""
+def test_what_we_write_reads_as_pyyaml_reads_it(value: dict[str, Any], flow: bool, wide: bool) -> None:
     text = yaml.dump(value, Dumper=Dumper, default_flow_style=flow, allow_unicode=wide, sort_keys=False)
     assert parse(text, "f.yaml").plain() == yaml.safe_load(text) == value
+    assert parse(yaml_of(value), "finding.yaml").plain() == value
+
+
+@given(SCALARS)
+@example("1e3")
+@example("٣")
+def test_only_a_number_of_yaml_1_2_reads_otherwise_than_pyyaml_wrote_it(value: Any) -> None:
+    """PyYAML follows YAML 1.1, where 1e3 is a string. The pattern is that of a float in the core schema of 1.2."""
+    read = parse(yaml.safe_dump({"a": value}, allow_unicode=True), "f.yaml").plain()["a"]
+    if read != value:
+        assert re.fullmatch(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?", value)
+        assert read == float(value)
 
 
 @pytest.mark.costly

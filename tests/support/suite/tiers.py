@@ -1,7 +1,8 @@
 """A pytest plugin that derives marks from those in a test's file, so that `-m` can select the tiers.
 
 A test on Ray is `costly`. Of a test that is `sampled(every=N)`, every Nth case keeps its tier, and the others move to
-the next: from no mark to `costly`, from there to `slow`, and from `slow` to those that only a search runs.
+the next: from no mark to `costly`, from there to `slow`, and from `slow` to `search`. Cases with that mark exist
+only in a search, where they are `slow`.
 """
 
 from collections import defaultdict
@@ -19,11 +20,19 @@ def pytest_make_collect_report():
         if _has(case, "ray"):
             case.add_marker("costly")
     for case in _outside_samples(cases):
-        if not _has(case, "slow"):
-            case.add_marker("slow" if _has(case, "costly") else "costly")
-        elif not IS_SEARCH:
-            report.result.remove(case)
+        case.add_marker(_next_tier(case))
+    for case in cases:
+        if _has(case, "search"):
+            case.add_marker("slow")
+            if not IS_SEARCH:
+                report.result.remove(case)
     return report
+
+
+def _next_tier(case):
+    if _has(case, "slow"):
+        return "search"
+    return "slow" if _has(case, "costly") else "costly"
 
 
 def _outside_samples(cases):
