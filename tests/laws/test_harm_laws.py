@@ -14,12 +14,12 @@ from support.laws.harms import (
     step_by_step,
     true,
 )
-from support.search import IS_SEARCH, sized
+from support.search import sized
 from support.systems import SIMULATED
 
 ALL = len(DESIGNS)
 LATER = 30 * ALL  # the seeds from here were first tried after the search was written
-NEEDS_ALL_SEEDS = pytest.mark.skipif(not IS_SEARCH, reason="a few seeds can't show a rate of one in twenty")
+LATER_BATCHES = [pytest.param(first, marks=pytest.mark.search) for first in range(LATER, LATER + 2 * ALL, 11)]
 
 
 @pytest.fixture(scope="module")
@@ -51,7 +51,7 @@ def test_harms_of_every_kind_are_true_and_complete(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [*range(0, ALL, 11), *sized([], search=range(LATER, LATER + 2 * ALL, 11))])
+@pytest.mark.parametrize("first", [*range(0, ALL, 11), *LATER_BATCHES])
 def test_harms_are_true_and_complete_on_more_files(first, store):
     """The faults of eleven files may fail too few requests to judge, so further files follow until some do."""
     for law in (true, complete):
@@ -129,27 +129,26 @@ def test_harms_are_steady(law, first, store):
 
 
 @pytest.mark.slow
-def test_few_harmless_faults_have_a_harm(store):
-    """At a rate of one in twenty, two of six have one with a chance of 3%."""
+def test_six_harmless_faults_have_no_harm(store):
+    """The seeds are fixed, so the bound is one in twenty, rounded down."""
     against_before, against_calm = zip(*(false_alarms(seed, store) for seed in range(6)), strict=True)
-    assert sum(map(bool, against_before)) <= 1, against_before
-    assert sum(map(bool, against_calm)) <= 1, against_calm
+    assert not any(against_before), against_before
+    assert not any(against_calm), against_calm
 
 
 @pytest.fixture(scope="module")
 def alarms(store):
+    """Only a search has time for enough seeds to show a rate of one in twenty."""
     return {seed: false_alarms(seed, store) for first in (0, LATER) for seed in range(first, first + ALL)}
 
 
-@pytest.mark.slow
-@NEEDS_ALL_SEEDS
+@pytest.mark.search
 def test_against_a_calm_run_nineteen_of_twenty_harmless_faults_have_no_harm(alarms):
     harmed = {seed: against_calm for seed, (_, against_calm) in alarms.items() if against_calm}
     assert len(harmed) <= len(alarms) / 20, harmed
 
 
-@pytest.mark.slow
-@NEEDS_ALL_SEEDS
+@pytest.mark.search
 def test_nineteen_of_twenty_harmless_faults_have_no_harm(alarms):
     measured = [texts for own in alarms.values() for texts in own]
     assert sum(map(bool, measured)) <= len(measured) / 20, {seed: own for seed, own in alarms.items() if any(own)}

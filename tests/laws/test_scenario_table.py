@@ -344,7 +344,7 @@ def test_designs_without_a_shared_place_are_compared_at_their_worst(tmp_path):
 
 @pytest.mark.slow
 def test_equal_designs_seldom_fail_the_gate(tmp_path):
-    """Only a search has enough comparisons to show a rate of one in twenty."""
+    """The seeds are fixed, so the bound is one in twenty, rounded down. Only a search can show that rate."""
     repeat, comparisons = sized((4, 4), search=(8, 20))
     workload = {"register": {"rate": "20/s", "timeout": "500ms"}}
     file = BASE | {"system": "raft", "cluster": {"nodes": 3}, "workload": workload, "scenarios": "common"}
@@ -354,4 +354,4 @@ def test_equal_designs_seldom_fail_the_gate(tmp_path):
         seeds = draw.sample(range(1, repeat + 1), 2 * draw.randint(1, repeat // 2))
         sides = [Runs(str(half), [run for run in runs if run.plan.seed in seeds[half::2]]) for half in (0, 1)]
         alarms += gate_of(compare_sides(sides, with_shift=False), "worse").outcome == "failed"
-    assert alarms <= 1
+    assert alarms <= comparisons // 20

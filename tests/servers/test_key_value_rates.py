@@ -38,6 +38,7 @@ check: [linearizable, election-safety]
     [pytest.param("real-etcd", marks=needs("etcd")), pytest.param("real-redis-failover", marks=needs("redis"))],
 )
 def test_a_file_of_the_catalogue_fails_with_at_most_one_seed(tmp_path, experiment):
+    """Two seeds only show that the file can be ok. The rate of 19 in 20 needs a search."""
     assert_at_most_one_seed_fails(experiment, tmp_path, seeds=sized(2, search=20))
 
 

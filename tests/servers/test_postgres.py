@@ -55,6 +55,7 @@ def test_a_synchronous_standby_takes_over_with_every_commit(tmp_path):
 @pytest.mark.timeout(sized(900, search=3600))
 @pytest.mark.parametrize("experiment", ["real-postgres-failover", "real-postgres-isolation"])
 def test_a_file_of_the_catalogue_fails_with_at_most_one_seed(tmp_path, experiment):
+    """Two seeds only show that the file can be ok. The rate of 19 in 20 needs a search."""
     assert_at_most_one_seed_fails(experiment, tmp_path, seeds=sized(2, search=20))
 
 

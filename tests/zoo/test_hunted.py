@@ -62,7 +62,8 @@ def test_the_right_code_is_never_accused(system: str) -> None:
 @pytest.mark.timeout(sized(180, search=4 * 3600))
 @pytest.mark.parametrize(("system", "mutant"), sized(EASY_IN_OTHER_SYSTEMS, search=ALL))
 @pytest.mark.parametrize("start", range(STARTS))
-def test_a_mutant_is_found_from_any_start(system: str, mutant: str, start: int) -> None:
+def test_a_mutant_is_found_within_a_bounded_number_of_runs(system: str, mutant: str, start: int) -> None:
+    """From seed 0, and in a search from 19 more starts."""
     assert found_after(system, mutant, first=start * LONG_PATIENCE, runs=LONG_PATIENCE)
 
 

@@ -2,7 +2,7 @@
 
 import msgspec
 import pytest
-from support.search import IS_SEARCH, sized
+from support.search import sized
 
 from splitbrain.benchmarks.why import diagnosed, hidden_cause, plans, scored
 from splitbrain.benchmarks.why_faults import DEVELOPED_ON, HELD_OUT
@@ -91,7 +91,7 @@ def test_hidden_causes_are_found():
     """The figures of `splitbrain bench why`, with other seeds."""
     drawn = plans(30_001, spikes=sized(10, search=100), calm=sized(1, search=10))
     wrong = [plan.seed for plan in drawn if diagnosed(plan).cause != hidden_cause(plan)]
-    assert len(wrong) <= sized(1, search=5)
+    assert len(wrong) <= sized(0, search=5)
 
 
 @pytest.mark.slow
@@ -103,9 +103,9 @@ def test_most_faults_in_ordinary_files_get_their_cause():
     assert scores["right"] > scores["unclear"], scores
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: so small a rate needs hundreds of runs")
+@pytest.mark.search
 def test_a_wrong_cause_is_named_for_under_2_of_100_faults_in_ordinary_files():
+    """So small a rate needs hundreds of runs."""
     scores = scored((*DEVELOPED_ON, *HELD_OUT), range(30_001, 30_316), lambda _: None)
     assert scores["wrong"] < 0.02 * scores.total(), scores
     assert scores["right"] >= 4 * scores["unclear"], scores
