@@ -9,7 +9,6 @@ import pytest
 from support.fabrics.machines import STORE, Machines
 from support.fabrics.network import Network
 from support.requirements import require
-from support.search import IS_SEARCH
 from support.stores.listing import runs
 from support.waiting import PATIENCE_S, until
 
@@ -17,7 +16,6 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import HostClock
 
 pytestmark = [pytest.mark.ray, pytest.mark.slow, pytest.mark.timeout(900)]
-only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: it takes over three minutes")
 
 FILE = """
 name: changing
@@ -90,7 +88,7 @@ def assert_same_as_undisturbed_sweep(machines, ended, *, seeds):
     assert len(there) == len(folders) == seeds
 
 
-@only_in_a_search
+@pytest.mark.search  # it takes over three minutes, and the next test also compares a disturbed sweep
 def test_a_sweep_has_the_runs_of_an_undisturbed_one(head_alone):
     ended = disturbed(head_alone, "sweep --seeds 12", tasks=12)
     assert_same_as_undisturbed_sweep(head_alone, ended, seeds=12)
@@ -129,7 +127,6 @@ def test_a_hunt_has_the_result_of_an_undisturbed_one(head_alone):
     assert (there["runs"], there["lost"]) == (64, [])
 
 
-@only_in_a_search
 def test_runs_in_real_time_overlap_only_on_separate_machines(head_alone):
     """Repeats start on one machine, and go on side by side when another has joined. A second command runs too."""
     head = head_alone.head

@@ -11,7 +11,7 @@ import pytest
 from support import as_nobody
 from support.installations import PYTHON, Installation, conda_python, copy_of_checkout, pip, venv
 from support.requirements import skip_without
-from support.search import IS_SEARCH, sized
+from support.search import sized
 from support.seccomp import refusing
 
 pytestmark = [
@@ -19,7 +19,6 @@ pytestmark = [
     pytest.mark.timeout(3600),
     skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
 ]
-only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: one more way to install the same wheel")
 
 FEATURES = ("compiled", "ray", "virtual-time", "fixed-addresses", "real-servers")
 RAFT = """
@@ -58,7 +57,6 @@ def problems_of(user, *before):
     return problems
 
 
-@only_in_a_search
 def test_conda_forge(built_wheel, tmp_path):
     programs = Path(conda_python(PYTHON, tmp_path)).parent
     pip(programs, "install", "--no-compile", built_wheel)
@@ -77,7 +75,7 @@ def test_uv_run(folder, uv, built_wheel, tmp_path):
     assert problems_of(user, "env", f"UV_CACHE_DIR={tmp_path}/cache", "uv", "run") == {}
 
 
-@only_in_a_search
+@pytest.mark.search  # one more way to install the same wheel
 def test_uv_tool_install(uv, built_wheel, tmp_path):
     folders = {"UV_TOOL_DIR": str(tmp_path / "tools"), "UV_TOOL_BIN_DIR": str(tmp_path / "bin")}
     install = [uv, "tool", "install", "--quiet", "--python", sys.executable, built_wheel]

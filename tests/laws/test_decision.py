@@ -8,7 +8,7 @@ import pytest
 from support.laws.period_files import DESIGNS, draw_file
 from support.laws.period_sql import MS, is_in
 from support.laws.periods import command, run_file, truth_of
-from support.search import IS_SEARCH
+from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain.experiments.results.harms.runs import Run
@@ -81,13 +81,11 @@ def judge_decision(seed, folder):
 
 
 def test_the_decision_is_that_of_each_design_run_alone(tmp_path):
-    seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(6)), Counter())
+    seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(3)), Counter())
     assert seen.keys() >= {"accepted", "rejected"}
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="fewer files may lack a kind of decision")
-@pytest.mark.parametrize("first", range(3, 63, 20))
+@pytest.mark.parametrize("first", sized([3], search=range(3, 63, 20)))
 def test_the_decision_is_that_of_each_design_run_alone_on_more_files(first, tmp_path):
     seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(first, first + 20)), Counter())
     assert seen.keys() >= {"accepted", "rejected", True, False}
@@ -170,13 +168,11 @@ def judge_budgets(seed, folder):
 
 
 def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql(tmp_path):
-    seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(5)), Counter())
+    seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(2)), Counter())
     assert seen.keys() >= {"requests", "bad by sql"}
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="fewer files may lack a kind of budget")
-@pytest.mark.parametrize("first", range(2, 3 * len(DESIGNS), len(DESIGNS)))
+@pytest.mark.parametrize("first", sized([2], search=range(2, 3 * len(DESIGNS), len(DESIGNS))))
 def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql_on_more_files(first, tmp_path):
     seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(first, first + len(DESIGNS))), Counter())
     assert seen.keys() >= {"requests", "reads", "client seconds", "during=", "bad by sql"}

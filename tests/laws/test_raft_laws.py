@@ -24,7 +24,7 @@ import pytest
 from support.laws.experiment import run
 from support.laws.network import draw_faults
 from support.laws.raft import availability, bounded_staleness, draw_cluster, draw_safety_experiment, latency, safety
-from support.search import IS_SEARCH, sized
+from support.search import sized
 
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.actors.protocols.raft.reads import Reads
@@ -99,7 +99,6 @@ def has_removal(seed):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="it takes a minute to draw an experiment that shows the fault")
 def test_availability_finds_a_removed_server_that_does_not_learn_of_it(monkeypatch):
     monkeypatch.setattr(RaftSettings, "sends_removal_notices", False)
     with pytest.raises(AssertionError, match=r"(?s)is owed all answers.*remove_node"):

@@ -11,7 +11,7 @@ from support.command import splitbrain, write
 from support.laws.period_files import draw_file
 from support.laws.period_sql import MS, nearest_rank
 from support.laws.periods import run_file, truth_of, untrue_gaps
-from support.search import IS_SEARCH
+from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain.experiments.results.harms.runs import Run
@@ -84,8 +84,7 @@ def test_the_rows_are_those_of_sql_on_a_few_files(seed, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="fewer files may lack a kind of row")
-@pytest.mark.parametrize("first", range(0, 100, 25))
+@pytest.mark.parametrize("first", sized([0], search=range(0, 100, 25)))
 def test_the_rows_are_those_of_sql_on_more_files(first, tmp_path_factory):
     seen = [assert_rows_are_true(seed, tmp_path_factory.mktemp("why")) for seed in range(first, first + 25)]
     assert set().union(*seen) >= {"failed", "no_answers_ms", "slow", "stale", "answers"}

@@ -14,7 +14,6 @@ from support.search import sized
 pytestmark = [pytest.mark.slow, skip_without("virtual-servers", "etcd")]
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("case", CHANGES)
 def test_a_change_ends_as_in_the_model(tmp_path, case):
     assert_change_ends_as_listed(REAL, case, tmp_path)

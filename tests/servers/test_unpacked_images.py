@@ -81,7 +81,6 @@ every_image = pytest.mark.parametrize("build", [static_image, glibc_image, musl_
 
 
 @skip_without("virtual-servers")
-@pytest.mark.sampled(every=2)
 @every_image
 def test_in_virtual_time_an_image_repeats_and_loses_what_the_installed_server_loses(tmp_path, build):
     build(tmp_path)

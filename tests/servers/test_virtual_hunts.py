@@ -136,7 +136,6 @@ def test_a_call_that_is_not_emulated_is_no_finding(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.sampled(every=2)  # test_hunt_of_real_servers.py finds etcd's stale reads too
 @pytest.mark.parametrize(
     ("system", "settings", "keys"),
     [
