@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 from support.command import ended, splitbrain, start
-from support.search import IS_SEARCH
 
 from splitbrain.actors.protocols.dynamo.membership_gossip import NORMAL
 from splitbrain.actors.protocols.dynamo.ring import members_of
@@ -45,9 +44,10 @@ def test_only_two_servers_that_share_keys_cause_an_outage(tmp_path, variant):
 
 
 @pytest.mark.ray
-@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: 60 servers need an idle machine")
+@pytest.mark.search
 @pytest.mark.parametrize("variant", TOKENS)
 def test_sixty_servers_on_ray_agree_with_the_simulator(tmp_path, variant):
+    """Run it alone: 60 servers need an idle machine."""
     command = "run", "virtual-nodes", "--variant", variant, "--set", "cluster.nodes=60", "--json"
     on_sim = splitbrain(*command, store=tmp_path)
     assert on_sim.code == 0

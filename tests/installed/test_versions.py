@@ -9,12 +9,10 @@ import pytest
 from support.command import splitbrain
 from support.installations import ROOT, Installation, output_of
 from support.requirements import require
-from support.search import IS_SEARCH
 
 from splitbrain.experiments.measure.recording.long_history import HELD
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
-only_in_a_search = pytest.mark.skipif(not IS_SEARCH, reason="only in a search: other runs use the same dependencies")
 
 CRASH = """
 name: crash
@@ -109,7 +107,7 @@ def test_runs_are_read_compared_and_queried(user):
     assert sum(bool(rows(user, query)) for query in queries) >= 4
 
 
-@only_in_a_search
+@pytest.mark.search  # other runs use the same dependencies
 def test_services_are_run_read_and_sized(user):
     user.run("splitbrain", "run", "latency-spike", "--set", "repeat=1", "--set", "expect=[]")
     read_in_every_way(user)
@@ -141,7 +139,7 @@ def test_the_ui_lists_a_run_and_shows_its_code(user):
     output_of(server)
 
 
-@only_in_a_search
+@pytest.mark.search  # other runs use the same dependencies
 def test_a_run_whose_history_stays_on_disk(user):
     (user.folder / "long.yaml").write_text(LONG)
     user.run("splitbrain", "run", "long.yaml")

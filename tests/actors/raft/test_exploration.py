@@ -3,7 +3,6 @@
 import pytest
 from support.raft.explorer import BUDGET, Explorer
 from support.raft.invariants import Violation
-from support.search import IS_SEARCH
 
 from splitbrain.chaos.zoo.raft import RAFT
 
@@ -18,10 +17,9 @@ def test_no_state_up_to_a_depth_breaks_a_promise():
     assert explored.states > 5_000
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="it measures the speed of an idle machine")
+@pytest.mark.search
 def test_how_far_a_minute_reaches(capsys):
-    """Prints the states visited and the depth up to which that was all of them."""
+    """Prints the states visited and the depth up to which that was all of them. Run it alone, on an idle machine."""
     explored = Explorer().explore(99, seconds=60)
     with capsys.disabled():
         print(f"\n{explored.states:,} states, all up to depth {explored.depth}, in {explored.seconds:.0f} s")

@@ -1,4 +1,7 @@
-"""Runs on Ray beside a competing load, and with regressions of about fivefold latency."""
+"""Runs on Ray beside a competing load, and with regressions of about fivefold latency.
+
+Run these tests alone: they need an otherwise idle machine.
+"""
 
 import subprocess
 import sys
@@ -6,14 +9,8 @@ from contextlib import contextmanager
 
 import pytest
 from support.command import ended, splitbrain, start, write
-from support.search import IS_SEARCH
 
-pytestmark = [
-    pytest.mark.ray,
-    pytest.mark.slow,
-    pytest.mark.skipif(not IS_SEARCH, reason="only in a search: it needs the machine to itself"),
-    pytest.mark.timeout(3600),
-]
+pytestmark = [pytest.mark.ray, pytest.mark.search, pytest.mark.timeout(3600)]
 
 PATIENCE_S = 600
 FILE = """\

@@ -8,7 +8,6 @@ from contextlib import ExitStack, contextmanager
 import pytest
 from support.command import ROOT, ended, start, write
 from support.requirements import skip_without
-from support.search import IS_SEARCH
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.available_cores import cores
@@ -86,10 +85,10 @@ def heavy_load():
         yield
 
 
-@pytest.mark.slow
-@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: it needs the machine to itself")
+@pytest.mark.search
 @pytest.mark.parametrize("number", range(20))
 def test_under_heavy_load_a_run_begins_or_fails_with_a_reason_within_two_minutes(number, tmp_path):
+    """Run it alone: it needs an otherwise idle machine, and its load would fail other tests."""
     store = tmp_path / "runs"
 
     def has_begun():

@@ -11,7 +11,7 @@ from statistics import fmean
 import msgspec
 import pytest
 from support.command import write
-from support.search import IS_SEARCH, sized
+from support.search import sized
 from support.stores.changed_cells import changed_cells
 from support.stores.compare_pool import slim
 
@@ -126,7 +126,7 @@ variants:
 """
 
 
-@pytest.mark.skipif(not IS_SEARCH, reason="only in a search: test_users.py measures this rate on made-up runs")
+@pytest.mark.search  # test_users.py measures this rate on made-up runs
 def test_equal_sides_seldom_differ_in_a_group_of_users(tmp_path: Path) -> None:
     """The first leader and the crashed server vary by seed. Paired sides differ by a millisecond of timeout."""
     plans = unfold(load_spec(write(tmp_path, REGIONS)), fabric="sim")
