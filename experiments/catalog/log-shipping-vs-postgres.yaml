@@ -9,7 +9,7 @@ cluster: {latency: aws-2025}
 services:
   db: {regions: {us-east-1: 1, eu-west-1: 1}} # each variant adds its system
 workload: # `clients` limits the connections to the real servers
-  register: {clients: 24, rate: 40/s, keys: 200, timeout: 1s, mix: {write: 100%}}
+  set: {clients: 24, rate: 40/s, keys: 200, timeout: 1s, mix: {add: 100%}}
 duration: 12s
 warm_up: 3s # real clients open their connections first
 chaos:
