@@ -6,6 +6,7 @@ import pytest
 from support.fabrics.machines import STORE, Machines
 from support.real_servers import needs
 from support.shell_servers import CLIENT, SERVE
+from support.waiting import until
 
 from splitbrain import load_run
 from splitbrain.cluster.journal import FaultInjected, NodeStarted
@@ -85,6 +86,7 @@ def test_a_signal_ends_all_runs_on_all_machines(machines: Machines, signal, code
     chaos = [{"at": "100ms", "pause": {"nodes": "n2"}}]
     running = start_shell_servers(machines, f"setsid sleep 1000 & {SERVE}", repeat=5, duration="500s", chaos=chaos)
     running.until(lambda entry: isinstance(entry.item, FaultInjected))
+    until(lambda: len(list(machines.head.path(STORE).glob("*/plan.json"))) == 2, "the second machine's run")
     running.signal(signal)
     ended = running.end()
     assert ended.code == code, ended.out + ended.said

@@ -28,7 +28,7 @@ def explored(folder, script, cluster, bounds):
         ("remove n1, remove n2, bury n1 n2", {"servers": 2}, {"losses": 2, "depth": 5}),
         ("remove n1, add n1, bury n2 n1", {"servers": 2, "n": 2}, {"crashes": 1, "depth": 4}),
         ("replace n1 n2, add n1", {"servers": 2, "spares": 1}, {"timers": 1, "depth": 5}),
-        ("replace n1 n2, remove n2, bury n1 n2, tell n2 n1", {"servers": 2, "spares": 1}, {}),
+        ("replace n1 n2, remove n2, bury n1 n2, tell n2 n1", {"servers": 2, "spares": 1}, {"depth": 6}),
         ("replace n1 n3, add n1, bury n3 n1", {"servers": 3, "spares": 1}, {"depth": 5}),
         ("replace n1 n3, remove n2, bury n3 n2", {"servers": 3, "spares": 1, "n": 2}, {"losses": 1, "depth": 3}),
     ],
