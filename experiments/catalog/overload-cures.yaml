@@ -48,9 +48,10 @@ expect:
   - "codel: availability >= 75%"
   - "codel-packets: availability >= 75%"
   - "adaptive: availability >= 75%"
-  - "codel.latency_p99_ms <= 0.6 * bounded.latency_p99_ms" # its queue is no longer than it must be
-  - "codel.latency_p99_ms <= codel-packets.latency_p99_ms" # callers don't slow down, unlike senders of packets
-  - "adaptive.latency_p99_ms <= 0.6 * bounded.latency_p99_ms"
+  # Every cure rejects what it can't serve, so these lines compare the requests that it does serve.
+  - "codel.latency_p99_ms[answered=true] <= 0.6 * bounded.latency_p99_ms" # its queue is no longer than it must be
+  - "codel.latency_p99_ms[answered=true] <= codel-packets.latency_p99_ms" # callers don't slow down as TCP does
+  - "adaptive.latency_p99_ms[answered=true] <= 0.6 * bounded.latency_p99_ms"
   - "important: availability[op=write] >= 99%"
   - "bounded: availability[op=write] <= 95%"
   - "short: availability >= 99%"

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 ANSWERED = "answered"
 OF_ANSWERS = (ANSWERED, "true")
-"""With this label, a limit on a percentile covers only the answers. The percentile is stored without it."""
+"""With this label, a limit on a latency covers only the answers. The metric is stored without it."""
 OF_ALL_REQUESTS = f"{ANSWERED}=any"
 """The last label of the values by which a limit on a percentile is judged. No view shows them."""
 

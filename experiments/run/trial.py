@@ -34,7 +34,7 @@ from splitbrain.experiments.measure.checkers.own.errors import check_errors, met
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.checkers.violation import Violation
 from splitbrain.experiments.measure.metrics import METRICS, Sample, after_warm_up, measure
-from splitbrain.experiments.measure.metrics.operations import percentiles_of_all
+from splitbrain.experiments.measure.metrics.all_requests import percentiles_of_all
 from splitbrain.experiments.measure.metrics.own import own_outcomes
 from splitbrain.experiments.measure.metrics.reading import may_be_bound
 from splitbrain.experiments.measure.metrics.sample import NoValue
@@ -363,7 +363,7 @@ def judged_lines(texts: Sequence[str], recording: Recording, verdicts: Mapping[s
         unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
         sample = Sample(recording, counted, unsent)
         metrics = {reference.name: METRICS[reference.name].of(sample) for reference in references}
-        if any(expect.limited_percentile(line.claim) for line in lines.values()):
+        if any(expect.limited_latencies(line.claim) for line in lines.values()):
             metrics = {**metrics, "failed": METRICS["failed"].of(sample), **percentiles_of_all(sample, "")}
     if own := {reference.name for reference in named} - METRICS.keys():
         outcomes = own_outcomes(recording, own).items()

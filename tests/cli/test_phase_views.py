@@ -47,7 +47,7 @@ def test_every_view_has_the_phases_and_says_that_clients_ran_out(tmp_path):
     [
         ("availability[during=europe,region=eu] > 1%", None),
         ("raft: availability[during=crash] > 1%", "the schedule has europe"),
-        ("raft.availability[after=europe#1] > dynamo.availability", "europe#2 to europe#50 for repeats"),
+        ("raft.availability[after=europe#0] > dynamo.availability", "europe#1 to europe#50"),
     ],
 )
 def test_a_phase_names_a_fault_of_the_schedule(tmp_path, line, warning):

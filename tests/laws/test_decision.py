@@ -1,4 +1,4 @@
-"""The decision equals the runs' own expectations, and each error budget equals SQL over the history."""
+"""The decision agrees with the exit code and the runs' own expectations, and each error budget with SQL."""
 
 import random
 import re
@@ -12,8 +12,6 @@ from support.search import sized
 from support.stores.listing import runs
 
 from splitbrain.experiments.results.harms.runs import Run
-
-pytestmark = pytest.mark.slow
 
 PERCENTILES = {"latency_p50_ms": 0.5, "latency_p95_ms": 0.05, "latency_p99_ms": 0.01, "latency_max_ms": 0}
 NO_LIMIT = "answered=|op=.*service="  # a file can't name these, or only the functions of its workloads
@@ -58,11 +56,12 @@ def draw_comparison(seed):
 def judge_decision(seed, folder):
     """Returns the outcomes that it saw."""
     file, store = draw_comparison(seed), folder / "runs"
-    screen = run_file(file, folder).out
+    said = run_file(file, folder)
     shown = command("show", "@last-group", "--json", store=store).document
     decision = shown["decision"]
     assert decision == command("compare", "@last-group", "--json", store=store).document["decision"]
-    assert decision["sentence"] in screen
+    assert decision["sentence"] in said.out
+    assert (said.code == 0) == all(design["meets"] for design in decision["designs"]), file
     assert {design["design"] for design in decision["designs"]} == set(file["variants"])
     seen = Counter()
     for design in decision["designs"]:
@@ -80,11 +79,13 @@ def judge_decision(seed, folder):
     return seen
 
 
+@pytest.mark.costly
 def test_the_decision_is_that_of_each_design_run_alone(tmp_path):
     seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(3)), Counter())
     assert seen.keys() >= {"accepted", "rejected"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", sized([3], search=range(3, 63, 20)))
 def test_the_decision_is_that_of_each_design_run_alone_on_more_files(first, tmp_path):
     seen = sum((judge_decision(seed, tmp_path / str(seed)) for seed in range(first, first + 20)), Counter())
@@ -159,6 +160,8 @@ def judge_budgets(seed, folder):
             share = 1 - result["value"] if text.startswith("availability") else result["value"]
             assert min(1, budget["bad"] / budget["total"]) == pytest.approx(share), (seed, result)
         seen.update([budget["unit"], *(label for label in ("during=", "service=") if label in text)])
+        if "failed[answered=any]" in stored.summary.metrics and text.startswith("latency") and "answered" not in text:
+            continue  # the history lacks what a closed loop omitted; `test_percentile_limits.py` counts that by SQL
         for period in periods:
             spans_ns = [[round(at_ms * MS) for at_ms in span_ms] for span_ms in period["spans_ms"]]
             if budget["unit"] != "client seconds" and (counts := counts_by_sql(text, truth, spans_ns)):
@@ -167,11 +170,13 @@ def judge_budgets(seed, folder):
     return +seen
 
 
+@pytest.mark.slow
 def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql(tmp_path):
     seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(2)), Counter())
     assert seen.keys() >= {"requests", "bad by sql"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", sized([2], search=range(2, 3 * len(DESIGNS), len(DESIGNS))))
 def test_the_budgets_of_the_periods_add_up_and_are_those_of_sql_on_more_files(first, tmp_path):
     seen = sum((judge_budgets(seed, tmp_path / str(seed)) for seed in range(first, first + len(DESIGNS))), Counter())

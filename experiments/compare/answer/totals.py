@@ -34,8 +34,7 @@ def totals_of(runs: Sequence[Run]) -> Totals | None:
 
 
 def _refused(metrics: Mapping[str, float]) -> int:
-    due = metrics.get("operations", 0) + metrics.get("unsent", 0)
-    return round(metrics.get("refused_share", 0) * due)
+    return round(metrics.get("refused_share", 0) * metrics.get("operations", 0))
 
 
 def _no_answers_by_group(runs: Sequence[Run]) -> dict[UserGroup, OverSeeds]:

@@ -364,7 +364,8 @@ def _check_values(path: Path, values: dict[str, Number], reference: expect.Refer
         if number.dimension != reference.dimension:
             yield (*path, name), f"{reference.name} is {reference.dimension}, and this value is {number.dimension}"
         if is_share(reference):
-            yield from (((*path, name), message) for message in beyond_shares(number))
+            messages = beyond_shares(number, is_upper_limit=name == "at_most")
+            yield from (((*path, name), message) for message in messages)
     if "figure" in values and len(values) > 1:
         yield (*path, "figure"), "at_least and at_most replace figure; leave it out"
     elif len(values) > 1 and values["at_least"].value > values["at_most"].value:

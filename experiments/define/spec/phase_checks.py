@@ -14,7 +14,7 @@ from splitbrain.experiments.define.spec.systems import short_name
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics.phases import MEASURED, PHASES, phase_of
 
-REPEATS = [str(number) for number in range(2, MEASURED + 1)]
+REPEATS = [str(number) for number in range(1, MEASURED + 1)]
 
 
 def unknown_phases(file: ExperimentFile, variant: str | None) -> Iterator[Finding]:
@@ -36,7 +36,7 @@ def _problem(label: str, file: ExperimentFile) -> str:
     if name not in names:
         return f"no fault is called {name!r}; the schedule has {', '.join(names) or 'none'}"
     if sign and repeat not in REPEATS:
-        return f"write {name} for the first, and {name}#2 to {name}#{MEASURED} for repeats"
+        return f"write {name} for all injections, or one of {name}#1 to {name}#{MEASURED}"
     return ""
 
 

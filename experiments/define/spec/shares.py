@@ -11,16 +11,19 @@ ABOVE_ONE = ("fullest_server", "keys_moved_share")
 
 
 def percent_left_out(line: expect.Expectation) -> Iterator[str]:
-    """Error messages for a comparison of a share with a plain number that no share reaches."""
+    """Error messages for a comparison of a share with a plain number that no share exceeds."""
     if not isinstance(line.claim, expect.Comparison):
         return
-    for side, opposite in ((line.claim.left, line.claim.right), (line.claim.right, line.claim.left)):
+    left, operator, right = line.claim
+    for side, opposite, upper_limits in ((left, right, ("<", "<=")), (right, left, (">", ">="))):
         if is_share(side) and isinstance(opposite, Number):
-            yield from beyond_shares(opposite)
+            yield from beyond_shares(opposite, is_upper_limit=operator in upper_limits)
 
 
-def beyond_shares(number: Number) -> Iterator[str]:
-    """An error message if a number without a unit is too large for a share."""
+def beyond_shares(number: Number, *, is_upper_limit: bool = False) -> Iterator[str]:
+    """An error message if a number without a unit is too large for a share, or as its upper limit allows nearly any."""
+    if not number.unit and number.value == 1 and is_upper_limit:
+        yield "as a limit on a fraction, 1 means 100%; write 1%"
     if not number.unit and number.value > 1:
         yield f"a fraction must be between 0 and 1, or 0% and 100%; write {number.value:.12g}%"
 

@@ -10,7 +10,7 @@ They are read by a small grammar with units, never by `eval`:
     factor      = NUMBER[UNIT] | [VARIANT "."] METRIC ["[" LABEL "=" VALUE {"," ...} "]"] | "(" sum ")"
 
 Names may contain dashes, so a minus needs spaces around it. Read `grammar.py` first, which parses a line;
-`judgement.py` evaluates it against runs, and `limits.py` has the rule for upper limits on latency percentiles.
+`judgement.py` evaluates it against runs, and `limits.py` says what a latency is with the failed requests.
 """
 
 from splitbrain.experiments.measure.expect.arithmetic import ArithmeticReader, MalformedExpectation
@@ -30,7 +30,9 @@ from splitbrain.experiments.measure.expect.judgement import (
     checkers_named,
     judge,
     judge_group,
+    limited_latencies,
     limited_percentile,
+    of_answers,
     range_of,
     value,
 )
@@ -46,8 +48,10 @@ __all__ = [
     "checkers_named",
     "judge",
     "judge_group",
+    "limited_latencies",
     "limited_percentile",
     "measure",
+    "of_answers",
     "parse",
     "quantity",
     "range_of",

@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.expect.arithmetic import (
 )
 from splitbrain.experiments.measure.metric_name import ANSWERED, OF_ANSWERS, MetricName
 from splitbrain.experiments.measure.metrics import METRICS, SERVICE, metric_definition
-from splitbrain.experiments.measure.metrics.operations import BY, PER_MILLE
+from splitbrain.experiments.measure.metrics.operations import BY, LATENCIES
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS, STEADY
 from splitbrain.experiments.text.near_words import did_you_mean
 
@@ -149,6 +149,11 @@ class Expectation(NamedTuple):
         if isinstance(self.claim, VerdictIs):
             return ()
         return (*references(self.claim.left), *references(self.claim.right))
+
+    @property
+    def compares_variants(self) -> bool:
+        """Whether it names metrics of several variants."""
+        return len({reference.variant for reference in self.references}) > 1
 
     @property
     def of_group(self) -> bool:
@@ -315,7 +320,7 @@ def _labels(metric: str, text: str) -> dict[str, str]:
         return {}
     values: dict[str, str] = {}
     labels, of_run = metric_definition(metric).labels, metric_definition(metric).of_run
-    if metric in PER_MILLE:
+    if metric in LATENCIES:
         labels = (*labels, ANSWERED)
     allowed = labels if of_run else (*labels, SERVICE)
     for part in text[1:-1].split(","):

@@ -2,7 +2,7 @@
 
 import math
 import operator
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from itertools import product
 from types import MappingProxyType
 from typing import Any, Literal, NamedTuple, TypeAlias
@@ -21,14 +21,16 @@ from splitbrain.experiments.measure.expect.grammar import (
 )
 from splitbrain.experiments.measure.expect.limits import range_of_all_ms
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.measure.metrics.operations import PER_MILLE
+from splitbrain.experiments.measure.metrics.operations import LATENCIES, PER_MILLE
 from splitbrain.experiments.measure.metrics.reading import why_only_a_bound
 
 Holds: TypeAlias = bool | Literal["unknown"]
 Metrics: TypeAlias = Mapping[str, float | None]
 
+WORST_FIRST: tuple[Holds, ...] = (False, "unknown", True)
+
 _ENDLESS_MS = 1e30  # not infinity, whose product with 0 is undefined
-_MOST_RANGES = 10  # in one line; each doubles the work, and a line with more is unknown
+_MOST_COMBINATIONS = 2**10  # of the values that a line's metrics may have; a line with more is unknown
 _EXACT: Mapping[str, float] = MappingProxyType({})
 _COMPARE: dict[str, Callable[[float, float], bool]] = {
     "<=": operator.le,
@@ -52,12 +54,36 @@ def expects_failure(line: Expectation) -> bool:
     if isinstance(line.claim, VerdictIs):
         return not line.claim.valid
     order = _order(line.claim, {reference: _best_value(reference) for reference in line.references})
-    return order is not None and not _COMPARE[line.claim.operator](order, 0)
+    # Flawless values make both sides 0 in `latency_p99_ms[after=crash] < 2 * latency_p99_ms[before=crash]`.
+    is_tie_of_metrics = order == 0 and len(line.references) > 1 and not line.compares_variants
+    return order is not None and not is_tie_of_metrics and not _COMPARE[line.claim.operator](order, 0)
 
 
 def _best_value(reference: Reference) -> float | None:
     metric = metric_definition(reference.name)
     return {"lower": 0.0, "higher": 1.0 if metric.unit == "share" else _ENDLESS_MS}.get(metric.better)
+
+
+def limited_latencies(claim: Comparison | VerdictIs) -> list[Reference]:
+    """The latencies in a claim that must count failed requests, wherever those make it harder to meet."""
+    if isinstance(claim, VerdictIs) or claim.operator in ("==", "!="):
+        return []
+    named = dict.fromkeys((*references(claim.left), *references(claim.right)))
+    return [reference for reference in named if reference.name in LATENCIES and not reference.of_answers]
+
+
+def of_answers(line: Expectation, latencies: Collection[Reference]) -> Expectation:
+    """A line in which these latencies have the label `answered=true`."""
+
+    def labelled(expression: Expression) -> Expression:
+        if isinstance(expression, Arithmetic):
+            return expression._replace(left=labelled(expression.left), right=labelled(expression.right))
+        if isinstance(expression, Reference) and expression in latencies:
+            return expression._replace(of_answers=True)
+        return expression
+
+    assert isinstance(line.claim, Comparison)
+    return line._replace(claim=line.claim._replace(left=labelled(line.claim.left), right=labelled(line.claim.right)))
 
 
 def limited_percentile(claim: Comparison | VerdictIs) -> Reference | None:
@@ -81,6 +107,7 @@ class GroupRun(NamedTuple):
     has_lost_clients: bool = False  # then it can break a line, but not meet one
     without_lag: Mapping[str, float] = _EXACT  # as for `judge`
     point: Mapping[str, str] = {}  # in the matrix; runs that are compared agree on the axes that they share
+    case: Hashable = None  # equal in the runs of one design and scenario, which `in 80% of runs` counts together
 
 
 def judge(
@@ -93,8 +120,8 @@ def judge(
 
     Returns: whether it holds, and the value that it was judged by: the checker's verdict, or the left side's value (of
         a lone metric in its own unit). Without data, or with a verdict of unknown, it is unknown. So it is if
-        the outcome differs within a range. A value that is only a lower bound is a range too. An upper limit on a
-        latency percentile is judged by all requests, but its value is that of the answers.
+        the outcome differs within a range. A value that is only a lower bound is a range too. A latency that must
+        be small is judged by all requests, but its value is that of the answers.
     """
     if isinstance(line.claim, VerdictIs):
         verdict = verdicts[line.claim.checker]
@@ -107,20 +134,33 @@ def judge(
 def judge_group(line: Expectation, runs: Sequence[GroupRun]) -> tuple[Holds, Any, tuple[str, ...]]:
     """Judge a line by all runs of a group: by each pair of the variants that it compares, or by a share of runs.
 
+    A share is that of one design's runs in one scenario, so that good runs of another can't make up for bad ones.
+
     Returns: whether it holds; the values that it was judged by, one a run or pair; the variants that it names.
     """
     compared = tuple(dict.fromkeys(ref.variant for ref in line.references if ref.variant))
     outcomes = _pairs(line, runs, compared) if compared else _each(line, runs)
-    values = [value for _, value in outcomes]
     variants = compared or line.variants
     if not outcomes:
         return "unknown", None, variants
-    held = sum(holds is True for holds, _ in outcomes)
-    open_ = sum(holds == "unknown" for holds, _ in outcomes)
-    needed = max(1, (1.0 if line.share is None else line.share) * len(outcomes) - 1e-9)
+    by_cases: dict[Hashable, list[Holds]] = {}
+    for outcome in outcomes:
+        by_cases.setdefault(outcome.cases, []).append(outcome.holds)
+    holds = worst(_in_enough_runs(of_cases, line.share) for of_cases in by_cases.values())
+    return holds, [outcome.value for outcome in outcomes], variants
+
+
+def worst(results: Iterable[Holds]) -> Holds:
+    """False if any result is, or else unknown if any is."""
+    return min(results, key=WORST_FIRST.index)
+
+
+def _in_enough_runs(results: Sequence[Holds], share: float | None) -> Holds:
+    held, open_ = results.count(True), results.count("unknown")
+    needed = max(1, (1.0 if share is None else share) * len(results) - 1e-9)
     if held >= needed:
-        return True, values, variants
-    return ("unknown" if held + open_ >= needed else False), values, variants
+        return True
+    return "unknown" if held + open_ >= needed else False
 
 
 def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
@@ -137,15 +177,20 @@ def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
     return text if len(values) == 1 else f"{text} in {len(values)} runs"
 
 
-def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[tuple[Holds, Any]]:
+class _Outcome(NamedTuple):
+    """A line's result in one run, or in the runs that it compares."""
+
+    holds: Holds
+    value: Any
+    cases: Hashable  # of those runs
+
+
+def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[_Outcome]:
     meant = [run for run in runs if not line.variants or run.variant in line.variants]
-    return [
-        _unless_clients_lost(judge(line, run.metrics, run.verdicts, without_lag=run.without_lag), [run])
-        for run in meant
-    ]
+    return [_outcome_in([run], *judge(line, run.metrics, run.verdicts, without_lag=run.without_lag)) for run in meant]
 
 
-def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str]) -> list[tuple[Holds, Any]]:
+def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str]) -> list[_Outcome]:
     """One outcome for each pairing that all compared variants have a run of."""
     assert isinstance(line.claim, Comparison)
     meant = [run for run in runs if run.variant in compared]
@@ -159,35 +204,42 @@ def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str])
         for together in product(*(by_variant.get(variant, ()) for variant in compared)):
             coordinates = {coordinate for run in together for coordinate in run.point.items()}
             if len(coordinates) == len(dict(coordinates)):  # no axis has two values
-                outcome = _compare(line.claim, {run.variant: run for run in together})
-                outcomes.append(_unless_clients_lost(outcome, together))
+                outcomes.append(_outcome_in(together, *_compare(line.claim, {run.variant: run for run in together})))
     return outcomes
 
 
-def _unless_clients_lost(outcome: tuple[Holds, Any], runs: Iterable[GroupRun]) -> tuple[Holds, Any]:
+def _outcome_in(runs: Sequence[GroupRun], holds: Holds, measured: Any) -> _Outcome:
     """An outcome that rests on these runs. A pass becomes unknown if one of them lost clients."""
-    holds, measured = outcome
     if holds is True and any(run.has_lost_clients for run in runs):
-        return "unknown", measured
-    return outcome
+        holds = "unknown"
+    return _Outcome(holds, measured, tuple(run.case for run in runs))
 
 
 def _compare(claim: Comparison, by_variant: Mapping[str | None, GroupRun]) -> tuple[Holds, float | None]:
+    """A latency has two readings if requests failed: that of the answers, and that of all requests.
+
+    A claim must hold with each. So failures count against the side that must be smaller, and never for the other.
+    """
     named = (*references(claim.left), *references(claim.right))
     values = {ref: by_variant[ref.variant].metrics.get(ref.name + ref.labels) for ref in named}
     shown = values[claim.left] if isinstance(claim.left, Reference) else value(claim.left, values.get)
-    ends = [_ends(ref.name + ref.labels, by_variant[ref.variant]) for ref in values]
-    if percentile := limited_percentile(claim):
-        run = by_variant[percentile.variant]
-        if of_all_ms := range_of_all_ms(percentile, run.metrics, run.without_lag):
-            ends = [[min(end_ms, _ENDLESS_MS) for end_ms in of_all_ms]]
-    if sum(len(of_metric) > 1 for of_metric in ends) > _MOST_RANGES:
+    readings = {ref: [_ends(ref.name + ref.labels, by_variant[ref.variant])] for ref in values}
+    for latency in limited_latencies(claim):
+        run = by_variant[latency.variant]
+        if of_all_ms := range_of_all_ms(latency, run.metrics, run.without_lag):
+            readings[latency].append(sorted({min(end_ms, _ENDLESS_MS) for end_ms in of_all_ms}))
+    if math.prod(sum(map(len, of_metric)) for of_metric in readings.values()) > _MOST_COMBINATIONS:
         return "unknown", shown
-    orders = [_order(claim, dict(zip(values, corner, strict=True))) for corner in product(*ends)]
+    return worst(_within(claim, dict(zip(values, ends, strict=True))) for ends in product(*readings.values())), shown
+
+
+def _within(claim: Comparison, ranges: Mapping[Reference, Sequence[float | None]]) -> Holds:
+    """The result of a claim if it is the same wherever the metrics lie in their ranges; else unknown."""
+    orders = [_order(claim, dict(zip(ranges, corner, strict=True))) for corner in product(*ranges.values())]
     if -1 in orders and 1 in orders:  # the sides are equal somewhere between
         orders.append(0)
     outcomes: set[Holds] = {"unknown" if order is None else _COMPARE[claim.operator](order, 0) for order in orders}
-    return outcomes.pop() if len(outcomes) == 1 else "unknown", shown
+    return outcomes.pop() if len(outcomes) == 1 else "unknown"
 
 
 def _ends(name: str, run: GroupRun) -> Sequence[float | None]:

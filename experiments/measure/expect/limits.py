@@ -1,6 +1,6 @@
-"""Upper limits on latency percentiles, such as `latency_p99_ms < 300ms`.
+"""The latencies of all requests, by which a limit such as `latency_p99_ms < 300ms` is judged.
 
-A percentile describes the answers. A limit on it is about all requests, and one without an answer is too slow.
+A metric of latency describes the responses. A limit on it is about all requests, and a failed one is the slowest.
 """
 
 from collections.abc import Mapping
@@ -9,41 +9,45 @@ from typing import NamedTuple
 
 from splitbrain.experiments.measure.expect.grammar import Reference
 from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS
+from splitbrain.experiments.measure.metrics.operations import PER_MILLE
 
 
 class Requests(NamedTuple):
-    """The requests that a percentile's labels select in a run, of which some got no answer."""
+    """All the requests that a latency's labels select in a run."""
 
     failed: int
     due: int
+    has_omitted: bool  # both counts include the requests that a closed loop omitted while it waited
 
 
-def with_failures(percentile: Reference, metrics: Mapping[str, float | None]) -> Requests | None:
-    """None if all these requests were answered.
+def with_failures(latency: Reference, metrics: Mapping[str, float | None]) -> Requests | None:
+    """None if these requests are just the responses.
 
     So it is for the metrics that an earlier release stored, by which its groups keep their results. They lack the
     values of all requests, and their `failed` counts answers too, such as a compare that found another value.
     """
-    failed = metrics.get(f"failed{percentile.labels}")
-    due = metrics.get(_of_all_requests(f"operations{percentile.labels}"))
-    return Requests(round(failed), round(due)) if failed and due else None
+    due = metrics.get(_of_all_requests(f"operations{latency.labels}"))
+    with_omitted = metrics.get(_of_all_requests(f"failed{latency.labels}"))
+    failed = metrics.get(f"failed{latency.labels}") if with_omitted is None else with_omitted
+    return Requests(round(failed or 0), round(due), has_omitted=with_omitted is not None) if due else None
 
 
 def range_of_all_ms(
-    percentile: Reference, metrics: Mapping[str, float | None], without_lag: Mapping[str, float]
+    latency: Reference, metrics: Mapping[str, float | None], without_lag: Mapping[str, float]
 ) -> tuple[float, float] | None:
-    """The least and the most that a percentile of all requests can be; None if all were answered.
+    """The least and the most that a latency of all requests can be; None if they are just the responses.
 
-    It is infinite if it falls on a request without an answer.
+    A percentile is infinite if it falls on a failed request. Of any other latency, such as a mean, only the least is
+    known, since nobody knows how long a failed request would have taken.
     """
-    if with_failures(percentile, metrics) is None:
+    if with_failures(latency, metrics) is None:
         return None
-    of_answers = percentile.name + percentile.labels
+    of_answers = latency.name + latency.labels
     of_all = _of_all_requests(of_answers)
     measured_ms = metrics.get(of_all)
     most_ms = inf if measured_ms is None else measured_ms
-    lag_may_have_failed_some = f"availability{percentile.labels}" in without_lag
-    if lag_may_have_failed_some:
+    lag_may_have_failed_some = f"availability{latency.labels}" in without_lag
+    if lag_may_have_failed_some or latency.name not in PER_MILLE:
         return without_lag.get(of_answers, metrics.get(of_answers) or 0), most_ms
     return without_lag.get(of_all, most_ms), most_ms
 

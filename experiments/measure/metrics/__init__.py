@@ -16,7 +16,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
-from math import inf, isfinite
+from math import isfinite
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -25,6 +25,7 @@ from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.measure.checkers.final_reads import settled
 from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS, MetricName
+from splitbrain.experiments.measure.metrics.all_requests import percentiles_of_all
 from splitbrain.experiments.measure.metrics.caches import CACHES
 from splitbrain.experiments.measure.metrics.clocks import CLOCKS
 from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
@@ -40,10 +41,9 @@ from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
 from splitbrain.experiments.measure.metrics.messages import MESSAGES, lags
-from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, P95, percentiles_of_all
-from splitbrain.experiments.measure.metrics.outages import Span
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, P95
 from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
-from splitbrain.experiments.measure.metrics.phases import phases_in
+from splitbrain.experiments.measure.metrics.phases import Phase, phases_in
 from splitbrain.experiments.measure.metrics.programs import PROGRAMS
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.measure.metrics.regions import REGIONS
@@ -221,7 +221,7 @@ def _outcomes(
     return outcomes | _of_all_logs(outcomes, views, recording.traffic.sent)
 
 
-def _whole(run: Recording, totals: Totals, phases: Iterable[Span] = (), *, workload: str | None = None) -> Sample:
+def _whole(run: Recording, totals: Totals, phases: Iterable[Phase] = (), *, workload: str | None = None) -> Sample:
     """The sample of all measured operations in a recording, or in the view of one workload or service."""
     unsent = [operation for operation in run.abandoned if operation.intended_ns >= run.warm_up_ns]
     shared = SharedCounts(run, list(phases))
@@ -234,23 +234,22 @@ def _with_values(outcomes: Mapping[str, Outcome], label: str = "") -> list[Metri
     return [metric for metric in OF_USERS if metric is not STALE or has_stale_share]
 
 
-def _by_labels(whole: Sample, phases: Mapping[str, Span]) -> dict[str, Outcome]:
+def _by_labels(whole: Sample, phases: Mapping[str, Phase]) -> dict[str, Outcome]:
     """The metrics of operations by client region, by function and by both: for the measured time, and each phase."""
     outcomes: dict[str, Outcome] = {}
     parts = list(product((*_client_regions(whole.recording), None), (None, *whole.of_all.functions())))
-    for phase, span in (("", None), *phases.items()):
+    for phase, spans in (("", None), *phases.items()):
         for region, function in parts:
             labels = {"region": region, "op": function, "workload": whole.workload}
             label = ",".join([*(f"{name}={value}" for name, value in labels.items() if value is not None), phase])
-            outcomes |= _labelled(_part_of(whole, region, function, span), label.strip(","))
+            outcomes |= _labelled(_part_of(whole, region, function, spans), label.strip(","))
     return outcomes
 
 
-def _part_of(whole: Sample, region: str | None, function: str | None, phase: Span | None = None) -> Sample:
+def _part_of(whole: Sample, region: str | None, function: str | None, phase: Phase | None = None) -> Sample:
     """The operations from the clients of a region, of a function, or of both. A phase has only their counts."""
     recording = whole.recording
-    begin_ns, end_ns = phase or (recording.warm_up_ns, inf)
-    unsent = [each for each in whole.of_all.unsent(region, function) if begin_ns <= each.intended_ns < end_ns]
+    unsent = whole.of_all.unsent_in(region, function, phase)
     operations = () if phase else _select_operations(recording, whole.operations, region, function)
     return replace(whole, operations=operations, unsent=unsent, region=region, function=function, phase=phase)
 

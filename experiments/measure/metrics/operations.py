@@ -3,7 +3,6 @@
 from collections.abc import Callable
 
 from splitbrain.actors.programs.lines import ProgramFailed
-from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS
 from splitbrain.experiments.measure.metrics.client_waits import CLIENT_WAITS
 from splitbrain.experiments.measure.metrics.phases import PHASE_LABELS
 from splitbrain.experiments.measure.metrics.sample import MS, SECOND, Metric, Sample, in_ms
@@ -15,6 +14,8 @@ BY = ("region", "op", "workload")
 IN_PHASES = (*BY, *PHASE_LABELS)
 PER_MILLE_IN_PHASES = {"latency_p50_ms": 500, P95: 950, "latency_p99_ms": 990, "latency_max_ms": 1000}
 PER_MILLE = PER_MILLE_IN_PHASES | {"latency_p90_ms": 900, "latency_p99_9_ms": 999}
+LATENCIES = (*PER_MILLE, "latency_mean_ms", "latency_p99_rebalancing_ms", "sale_latency_p50_ms")
+"""The metrics that describe only the responses, so that failed requests could improve them."""
 LATENCY = "latency of the answered operations"
 
 
@@ -37,24 +38,14 @@ def _latency_ms(per_mille: int, at_least: int = 1) -> Callable[[Sample], float |
     return lambda sample: in_ms(sample.counted.latency_ns(per_mille, at_least=at_least))
 
 
-def _failed(sample: Sample) -> int:
-    return sample.counted.total - sample.counted.answered + len(sample.unsent)
+def scheduled(sample: Sample) -> int:
+    """The operations that were due, whether or not a client was free to send them."""
+    return sample.counted.total + len(sample.unsent)
 
 
-def percentiles_of_all(sample: Sample, label: str) -> dict[str, float]:
-    """The percentiles of all requests, in which a failed one is slower than any answer. Upper limits need them.
-
-    There are none if no request failed, since they then equal those of the answers. One is missing too if so many
-    requests failed that it is endless. With them comes the number of all requests, as `operations`.
-    """
-    values: dict[str, float] = {}
-    if failed := _failed(sample):
-        labels = ",".join(filter(None, (label, OF_ALL_REQUESTS)))
-        values[f"operations[{labels}]"] = sample.counted.total + len(sample.unsent)
-        for name, per_mille in (PER_MILLE_IN_PHASES if sample.phase else PER_MILLE).items():
-            if (latency_ns := sample.counted.latency_ns(per_mille, unanswered=failed)) is not None:
-                values[f"{name}[{labels}]"] = latency_ns / MS
-    return values
+def failed(sample: Sample) -> int:
+    """Those of them that got no valid response."""
+    return scheduled(sample) - sample.counted.answered
 
 
 def _ok_fraction(sample: Sample) -> float | None:
@@ -63,7 +54,7 @@ def _ok_fraction(sample: Sample) -> float | None:
 
 
 OPERATIONS = (
-    Metric("operations", "count", "operations that were sent", lambda sample: sample.counted.total, labels=IN_PHASES),
+    Metric("operations", "count", "scheduled operations, with those that were never sent", scheduled, labels=IN_PHASES),
     Metric(
         "ok",
         "count",
@@ -78,7 +69,7 @@ OPERATIONS = (
         "count",
         "scheduled operations that got no valid response: they timed out, ended with an error, or were never sent. A "
         "failed compare-and-set and a service's own refusal are valid responses",
-        _failed,
+        failed,
         "lower",
         0.1,
         labels=IN_PHASES,
@@ -179,7 +170,7 @@ OPERATIONS = (
         labels=BY,
     ),
     Metric("latency_max_ms", "ms", f"highest {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=IN_PHASES),
-    Metric("unanswered", "count", "the same as `failed`", _failed, "lower", 0.1, labels=BY),
+    Metric("unanswered", "count", "the same as `failed`", failed, "lower", 0.1, labels=BY),
     Metric(
         "ok_fraction",
         "share",

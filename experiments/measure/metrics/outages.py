@@ -151,28 +151,28 @@ class ServedBatches(ABC):
     def of_node(self) -> Mapping[NodeId, ServedBatches]:
         """The operations of each client node, by ascending node."""
 
-    def oks_in(self, spans: Sequence[Span]) -> list[int]:
-        """For each span, how many operations ended with ok inside it, whenever they were due."""
-        import numpy as np
-
-        before = np.zeros((len(spans), 2), np.int64)
+    def oks_in(self, phases: Sequence[Sequence[Span]]) -> list[int]:
+        """For each phase, how many operations ended with ok in its spans, whenever they were due."""
+        oks = [0] * len(phases)
         for batch in self.by_end():
-            before += batch.ended_ns[batch.ok].searchsorted(spans)
-        return [end - begin for begin, end in before.tolist()]
+            ended_ns = batch.ended_ns[batch.ok]
+            for index, spans in enumerate(phases):
+                oks[index] += sum(stop - first for first, stop in ended_ns.searchsorted(spans).tolist())
+        return oks
 
-    def uptime_in(self, spans: Sequence[Span], stop_ns: int) -> list[float | None]:
-        """For each span, the share of the client nodes' time that was up; None if no operation stands for any of it.
+    def uptime_in(self, phases: Sequence[Sequence[Span]], stop_ns: int) -> list[float | None]:
+        """For each phase, the share of the client nodes' time that was up; None if no operation stands for any of it.
 
         Args:
             stop_ns: when clients stopped sending.
         """
-        whole_ns, up_ns = [0] * len(spans), [0] * len(spans)
+        whole_ns, up_ns = [0] * len(phases), [0] * len(phases)
         for served in self.of_node.values():
             for slices in served.slices(stop_ns):
-                for index, span in enumerate(spans):
-                    _, lengths_ns, ups_ns = slices.within(span)
-                    whole_ns[index] += int(lengths_ns.sum())
-                    up_ns[index] += int(ups_ns.sum())
+                for index, spans in enumerate(phases):
+                    for _, lengths_ns, ups_ns in map(slices.within, spans):
+                        whole_ns[index] += int(lengths_ns.sum())
+                        up_ns[index] += int(ups_ns.sum())
         return [up / whole if whole else None for up, whole in zip(up_ns, whole_ns, strict=True)]
 
     def slices(self, stop_ns: int) -> Iterator[Slices]:

@@ -1,16 +1,19 @@
 """The phases of a run, and the names of their metrics: `availability[region=eu-west-1,op=read,during=crash]`.
 
-A phase is only a span of time, so no outcome decides which operations it has. Phases may overlap, as faults do.
+A phase is only a part of the time, so no outcome decides which operations it has. Phases may overlap, as faults do.
 """
 
+from bisect import bisect_left, bisect_right
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import outages
 from splitbrain.experiments.measure.metrics.outages import Span, measured
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.users.spans import clipped, union
 from splitbrain.experiments.measure.users.windows import RECOVERY_NS, fault_label, numbered
 
 PHASES = ("before", "during", "after")
@@ -18,7 +21,10 @@ STEADY = ("phase", "steady")
 """The label and the value that name the steady state."""
 PHASE_LABELS = (*PHASES, STEADY[0])
 STAY_NS = RECOVERY_NS  # the most that `before` and `after` last
-MEASURED = 50  # faults of a run; after them, only the first of each name
+MEASURED = 50  # the injections of a run that have phases of their own, such as `during=crash#2`
+
+Phase: TypeAlias = tuple[Span, ...]
+"""The spans of a phase, in order and apart. The phase of a step has the time of all its injections."""
 
 
 class PhaseMetric(NamedTuple):
@@ -52,7 +58,7 @@ def faults_among(names: Iterable[str]) -> list[str]:
 
 
 def labelled_faults(faults: Sequence[FaultRecord]) -> dict[str, FaultRecord]:
-    """The faults that are measured, by label: `crash`, `crash#2`. Labels omit times and targets, which seeds change."""
+    """The faults that views list, by label: `crash`, `crash#2`. Labels omit times and targets, which seeds change."""
     return {
         fault_label(step, occurrence): fault
         for index, (step, occurrence, fault) in enumerate(numbered(faults))
@@ -72,18 +78,18 @@ def why_no_phase(name: str, metrics: Mapping[str, float | None]) -> str:
     return "no such operation was scheduled in that phase; the warm-up, another fault or the end may leave it no time"
 
 
-def phases_in(run: Recording) -> dict[str, Span]:
+def phases_in(run: Recording) -> dict[str, Phase]:
     """The measured part of each phase that has any, by its label, such as `during=crash`."""
-    return {"=".join(label): span for label, span in measured_phases(run).items()}
+    return {"=".join(label): phase for label, phase in measured_phases(run).items()}
 
 
-def measured_phases(run: Recording) -> dict[tuple[str, str], Span]:
+def measured_phases(run: Recording) -> dict[tuple[str, str], Phase]:
     """Like `phases_in`, by label and value."""
-    whole = measured(run)
-    spans = {
-        label: Span(max(span.begin_ns, whole.begin_ns), min(span.end_ns, whole.end_ns)) for label, span in _phases(run)
-    }
-    return {label: span for label, span in spans.items() if span.begin_ns < span.end_ns}
+    spans_by_label: dict[tuple[str, str], list[Span]] = defaultdict(list)
+    for label, span in _labelled_spans(run):
+        if (part := clipped(span, measured(run))).length_ns > 0:
+            spans_by_label[label].append(part)
+    return {label: tuple(union(spans)) for label, spans in spans_by_label.items()}
 
 
 def steady_state(run: Recording) -> Span:
@@ -93,14 +99,20 @@ def steady_state(run: Recording) -> Span:
     return Span(begin_ns, max(begin_ns, min(ends_ns, default=end_ns)))
 
 
-def _phases(run: Recording) -> Iterator[tuple[tuple[str, str], Span]]:
-    faults = [Span(fault.injected_ns, run.fault_end_ns(fault)) for fault in run.faults]
+def _labelled_spans(run: Recording) -> Iterator[tuple[tuple[str, str], Span]]:
+    """The time before, during and after each injection, under its step's name and, if that repeats, its number."""
     yield STEADY, steady_state(run)
-    for label, fault in labelled_faults(run.faults).items():
+    injections = Counter(step for step, _, _ in numbered(run.faults))
+    starts_ns = sorted(fault.injected_ns for fault in run.faults)
+    heals_ns = sorted(end_ns for fault in run.faults if (end_ns := run.fault_end_ns(fault)) > fault.injected_ns)
+    for index, (step, occurrence, fault) in enumerate(numbered(run.faults)):
         start_ns, healed_ns = fault.injected_ns, run.fault_end_ns(fault)
-        earlier_ns = (at_ns for other in faults if other.begin_ns < start_ns for at_ns in other if at_ns <= start_ns)
-        later_ns = (at_ns for at_ns, _ in faults if at_ns > start_ns and at_ns >= healed_ns)
-        yield ("before", label), Span(max([start_ns - STAY_NS, *earlier_ns]), start_ns)
-        if not fault.traits.is_momentary:
-            yield ("during", label), Span(start_ns, healed_ns)
-        yield ("after", label), Span(healed_ns, min([healed_ns + STAY_NS, *later_ns]))
+        last_start_ns = starts_ns[: bisect_left(starts_ns, start_ns)][-1:]
+        last_heal_ns = heals_ns[: bisect_right(heals_ns, start_ns)][-1:]
+        next_start_ns = starts_ns[bisect_left(starts_ns, max(start_ns + 1, healed_ns)) :][:1]
+        is_numbered = injections[step] > 1 and index < MEASURED
+        for name in (step, f"{step}#{occurrence}") if is_numbered else (step,):
+            yield ("before", name), Span(max([start_ns - STAY_NS, *last_start_ns, *last_heal_ns]), start_ns)
+            if not fault.traits.is_momentary:
+                yield ("during", name), Span(start_ns, healed_ns)
+            yield ("after", name), Span(healed_ns, min([healed_ns + STAY_NS, *next_start_ns]))

@@ -10,19 +10,29 @@ SELECT i.run, i.time_ns AS start_ns, coalesce(h.time_ns, 1::BIGINT << 62) AS hea
 FROM (FROM events WHERE kind = 'FaultInjected') i LEFT JOIN (FROM events WHERE kind = 'FaultHealed') h
   ON h.run = i.run AND (h.fields->>'number') = (i.fields->>'number')
 
--- phases: the measured time as `all`, and the measured part of each phase
+-- injections: each injection under its step's name and, if that repeats, under its own label
+SELECT run, start_ns, heal_ns, step AS name FROM faults
+UNION ALL SELECT run, start_ns, heal_ns, if(fault = step, step || '#1', fault) FROM faults
+  QUALIFY count(*) OVER (PARTITION BY run, step) > 1
+
+-- spans: the measured time as `all`, and the measured part of each phase of each injection
 SELECT run, phase, greatest(from_ns, begin_ns) AS begin_ns, least(to_ns, end_ns) AS end_ns FROM measured JOIN (
   SELECT run, 'all' AS phase, 0 AS from_ns, NULL AS to_ns FROM measured
   UNION ALL SELECT run, 'phase=steady', 0, min(start_ns) FILTER (start_ns < end_ns) - 1000000000
     FROM measured LEFT JOIN faults USING (run) GROUP BY run
-  UNION ALL SELECT run, 'during=' || fault, start_ns, heal_ns FROM faults
-  UNION ALL SELECT run, 'before=' || fault, greatest(start_ns - 5000000000, (
+  UNION ALL SELECT run, 'during=' || name, start_ns, heal_ns FROM injections
+  UNION ALL SELECT run, 'before=' || name, greatest(start_ns - 5000000000, (
     SELECT max(if(o.heal_ns <= f.start_ns, o.heal_ns, o.start_ns)) FROM faults o
-    WHERE o.run = f.run AND o.start_ns < f.start_ns)), start_ns FROM faults f
-  UNION ALL SELECT run, 'after=' || fault, heal_ns, least(heal_ns + 5000000000, (
+    WHERE o.run = f.run AND o.start_ns < f.start_ns)), start_ns FROM injections f
+  UNION ALL SELECT run, 'after=' || name, heal_ns, least(heal_ns + 5000000000, (
     SELECT min(o.start_ns) FROM faults o
-    WHERE o.run = f.run AND o.start_ns > f.start_ns AND o.start_ns >= f.heal_ns)) FROM faults f) USING (run)
+    WHERE o.run = f.run AND o.start_ns > f.start_ns AND o.start_ns >= f.heal_ns)) FROM injections f) USING (run)
 WHERE greatest(from_ns, begin_ns) < least(to_ns, end_ns)
+
+-- phases: the spans of each phase, without the time that an earlier one has
+SELECT run, phase, greatest(s.begin_ns, max(s.end_ns) OVER earlier) AS begin_ns, end_ns FROM spans s
+WINDOW earlier AS (PARTITION BY run, phase ORDER BY s.begin_ns ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+QUALIFY s.end_ns > coalesce(max(s.end_ns) OVER earlier, 0)
 
 -- sent: the operations that were sent, without final reads
 SELECT run, node, region, function, intended_ns AS due_ns, coalesce(ended_ns, 1::BIGINT << 62) AS ended_ns,
@@ -94,7 +104,8 @@ SELECT own.run, own.begin_ns AS start_ns, NOT bool_or(later.is_seen) AS is_bound
 FROM shown own JOIN shown later ON own.run = later.run AND later.begin_ns >= own.begin_ns GROUP BY ALL
 
 -- failed: a row for each run and phase
-SELECT run, phase, count(*) FILTER (NOT answered) AS failed FROM phases LEFT JOIN due USING (run, phase) GROUP BY ALL
+SELECT run, phase, count(*) FILTER (NOT answered) AS failed
+FROM phases LEFT JOIN due USING (run, phase, begin_ns) GROUP BY ALL
 
 -- availability: a row for each run and phase; only for clients with a rate
 SELECT run, phase, avg(answered::INT) AS availability FROM due GROUP BY ALL
@@ -106,9 +117,10 @@ SELECT run, phase, quantile_disc(ended_ns - due_ns, 0.5) / 1e6 AS latency_p50_ms
 SELECT run, phase, quantile_disc(ended_ns - due_ns, 0.99) / 1e6 AS latency_p99_ms FROM due WHERE answered GROUP BY ALL
 
 -- throughput_ops_s: a row for each run and phase
-SELECT run, phase, count(*) FILTER (outcome = 'ok' AND ended_ns >= begin_ns AND ended_ns < end_ns)
-       / any_value((end_ns - begin_ns) / 1e9) AS throughput_ops_s
-FROM phases LEFT JOIN arrivals USING (run) GROUP BY run, phase
+SELECT run, phase, sum(oks) / sum((end_ns - begin_ns) / 1e9) AS throughput_ops_s FROM (
+  SELECT run, phase, begin_ns, end_ns,
+         count(*) FILTER (outcome = 'ok' AND ended_ns >= begin_ns AND ended_ns < end_ns) AS oks
+  FROM phases LEFT JOIN arrivals USING (run) GROUP BY ALL) GROUP BY ALL
 
 -- uptime: a row for each run and phase
 SELECT run, phase, sum(up_ns) / sum(whole_ns) AS uptime FROM up SEMI JOIN phases USING (run, phase) GROUP BY ALL

@@ -15,7 +15,8 @@ from splitbrain.experiments.measure.metrics import replication
 from splitbrain.experiments.measure.metrics.columns import columns_of
 from splitbrain.experiments.measure.metrics.counted import Counted, CountedColumns, Grid
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
-from splitbrain.experiments.measure.metrics.outages import ServedBatches, Span, measured
+from splitbrain.experiments.measure.metrics.outages import ServedBatches, measured
+from splitbrain.experiments.measure.metrics.phases import Phase
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts, Timed, after_warm_up
 from splitbrain.experiments.measure.percentiles import sorted_ns
@@ -50,7 +51,7 @@ class Sample:
     workload: str | None = None
     recovered: Sequence[Recovery] | None = None  # recoveries from all faults, if computed already
     shared: SharedCounts | None = None  # the recording's counts; `operations` is then a part of its history
-    phase: Span | None = None  # one of those of `shared`, which has its operations; None: the measured time
+    phase: Phase | None = None  # one of those of `shared`, which has its operations; None: the measured time
     totals: Totals | None = None  # of all workloads, if computed already
 
     def of_model(self, model: str) -> Sequence[Operation] | None:
@@ -87,9 +88,14 @@ class Sample:
         return self.of_all.served(self.region, self.function)
 
     @property
+    def spans(self) -> Phase:
+        """The phase, or else the measured time."""
+        return self.phase or (measured(self.recording),)
+
+    @property
     def timed(self) -> Timed:
         """The service that these clients got in the measured time or the phase."""
-        return self.of_all.timed(self.region, self.function, self.phase or measured(self.recording))
+        return self.of_all.timed(self.region, self.function, self.spans)
 
     @cached_property
     def of_all(self) -> SharedCounts:
@@ -174,8 +180,7 @@ class Sample:
 
     def measured_s(self) -> float:
         """How long operations were measured: the phase, or from the warm-up until clients stopped sending."""
-        span = self.phase or measured(self.recording)
-        return (span.end_ns - span.begin_ns) / SECOND
+        return sum(span.length_ns for span in self.spans) / SECOND
 
 
 @once_per_history

@@ -3,25 +3,28 @@
 from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
-from itertools import cycle
+from itertools import compress, cycle
 from operator import attrgetter
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.experiments.measure import numpy_later as np
 from splitbrain.experiments.measure.metrics.columns import NEVER, Columns, columns_of
 from splitbrain.experiments.measure.metrics.counted import Counted, CountedColumns, Grid
 from splitbrain.experiments.measure.metrics.outages import ServedBatches, ServedColumns, Span, measured
+from splitbrain.experiments.measure.metrics.phases import Phase
 from splitbrain.experiments.measure.recording import Recording, Unsent
 from splitbrain.experiments.measure.recording.answers import answered_in, with_answers
 from splitbrain.experiments.measure.recording.long_history import LongHistory
+from splitbrain.experiments.measure.users.spans import covers
 
 Part: TypeAlias = tuple[str | None, str | None]
 """A region and a function; None: all of them."""
 
 
 class Timed(NamedTuple):
-    """The service that some clients got during a span."""
+    """The service that some clients got during a phase."""
 
     oks: int
     uptime: float | None
@@ -55,22 +58,31 @@ def _first_functions(history: Sequence[Operation], node: NodeId, count: int) -> 
     return [function for _, _, function in sorted(sent)[:count]]
 
 
+def _due_in_sql(spans: Sequence[Span]) -> str:
+    """The condition that an operation was due in one of some spans. It bisects them, since there may be thousands."""
+    if len(spans) == 1:
+        return f"intended_ns >= {spans[0].begin_ns} AND intended_ns < {spans[0].end_ns}"
+    earlier, later = spans[: len(spans) // 2], spans[len(spans) // 2 :]
+    return f"if(intended_ns < {later[0].begin_ns}, {_due_in_sql(earlier)}, {_due_in_sql(later)})"
+
+
 class SharedCounts:
     """The counts of a recording's operations, cached for each part: a region, a function, both or neither."""
 
-    def __init__(self, recording: Recording, phases: Sequence[Span] = ()) -> None:
-        """Count the recording's history. `phases` are the spans that callers will name."""
+    def __init__(self, recording: Recording, phases: Sequence[Phase] = ()) -> None:
+        """Count the recording's history. `phases` are those that callers will name."""
         self._recording = recording
-        self._spans = list(dict.fromkeys([measured(recording), *phases]))
+        self._phases = list(dict.fromkeys([(measured(recording),), *phases]))
+        self._after_warm_up: Phase = (Span(recording.warm_up_ns, NEVER),)
         self._file = with_answers(recording) if isinstance(recording.history, LongHistory) else None
         self._columns = (
             columns_of(recording.history, answered_in(recording)) if self._file is None else columns_of(self._file)
         )
         self._of_part: dict[Part, Columns] = {}
         self._served: dict[Part, ServedBatches] = {}
-        self._timed: dict[Part, dict[Span, Timed]] = {}
-        self._counted: dict[tuple[Part, Span], Counted] = {}
-        self._last_read: tuple[Span, Columns | Grid] | None = None  # only one phase of a long history is in memory
+        self._timed: dict[Part, dict[Phase, Timed]] = {}
+        self._counted: dict[tuple[Part, Phase], Counted] = {}
+        self._last_read: tuple[Phase, Columns | Grid] | None = None  # only one phase of a long history is in memory
 
     def _long(self) -> LongHistory:
         assert self._file is not None, "any other history has columns"
@@ -115,34 +127,32 @@ class SharedCounts:
 
         return ServedTable(history, self.unsent(region, function))
 
-    def timed(self, region: str | None, function: str | None, span: Span) -> Timed:
-        """The service that a part got in the measured time or a phase. All spans share their passes."""
+    def timed(self, region: str | None, function: str | None, phase: Phase) -> Timed:
+        """The service that a part got in the measured time or a phase. All phases share their passes."""
         part = self._canonical_part(region, function)
         if part not in self._timed:
-            served, spans = self.served(*part), self._spans
-            uptimes = served.uptime_in(spans, self._recording.asked_until_ns)
-            self._timed[part] = dict(zip(spans, map(Timed, served.oks_in(spans), uptimes), strict=True))
-        return self._timed[part][span]
+            served, phases = self.served(*part), self._phases
+            uptimes = served.uptime_in(phases, self._recording.asked_until_ns)
+            self._timed[part] = dict(zip(phases, map(Timed, served.oks_in(phases), uptimes), strict=True))
+        return self._timed[part][phase]
 
-    def counted(self, region: str | None, function: str | None, phase: Span | None = None) -> Counted:
+    def counted(self, region: str | None, function: str | None, phase: Phase | None = None) -> Counted:
         """Counts and latencies of a part's operations that were due in a phase, or else after the warm-up."""
-        key = self._canonical_part(region, function), phase or Span(self._recording.warm_up_ns, NEVER)
+        key = self._canonical_part(region, function), phase or self._after_warm_up
         if key not in self._counted:
             if self._counted and next(iter(self._counted))[1] != key[1]:
-                self._counted.clear()  # callers take one span after another
+                self._counted.clear()  # callers take one phase after another
             self._counted[key] = self._count(*key)
         return self._counted[key]
 
-    def _count(self, part: Part, span: Span) -> Counted:
+    def _count(self, part: Part, phase: Phase) -> Counted:
         if self._columns is not None:
             columns = self._columns_of(part)
-            return CountedColumns(
-                columns.where((span.begin_ns <= columns.intended_ns) & (columns.intended_ns < span.end_ns))
-            )
-        if self._last_read is None or self._last_read[0] != span:
-            history = self._long().only("intended_ns >= ? AND intended_ns < ?", *span)
+            return CountedColumns(columns.where(covers(phase, columns.intended_ns)))
+        if self._last_read is None or self._last_read[0] != phase:
+            history = self._long().only(_due_in_sql(phase))
             in_memory = columns_of(history)
-            self._last_read = span, Grid(history) if in_memory is None else in_memory
+            self._last_read = phase, Grid(history) if in_memory is None else in_memory
         _, read = self._last_read
         return read.group(*part) if isinstance(read, Grid) else CountedColumns(read.of(self._recording.topology, *part))
 
@@ -158,6 +168,12 @@ class SharedCounts:
         regions = self._recording.topology.regions
         unsent = self._recording.abandoned if function is None else self._unsent_of.get(function, [])
         return [operation for operation in unsent if region in (None, regions[operation.node])]
+
+    def unsent_in(self, region: str | None, function: str | None, phase: Phase | None) -> list[Unsent]:
+        """Those of `unsent` that were due in a phase, or else after the warm-up."""
+        unsent = self.unsent(region, function)
+        due_ns = np.array([operation.intended_ns for operation in unsent], np.int64)
+        return list(compress(unsent, covers(phase or self._after_warm_up, due_ns)))
 
     @cached_property
     def _unsent_of(self) -> dict[str, list[Unsent]]:

@@ -12,7 +12,7 @@ from splitbrain.experiments.measure.checkers.linearizable.models.key_value impor
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
-from splitbrain.experiments.measure.metrics.operations import IN_PHASES
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES, scheduled
 from splitbrain.experiments.measure.metrics.phases import measured_phases
 from splitbrain.experiments.measure.metrics.replicas import require_judged_reads
 from splitbrain.experiments.measure.metrics.sample import MS, Metric, Outcome, Sample
@@ -23,7 +23,7 @@ from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.measure.users.constants import DELIVERY, SENDS
 
 if TYPE_CHECKING:  # they import numpy
-    from splitbrain.experiments.measure.users.requests import Group, Groups
+    from splitbrain.experiments.measure.users.requests import Group, Groups, Requests
     from splitbrain.experiments.measure.users.totals import Selection, Totals
 
 
@@ -39,12 +39,12 @@ def totals_of(run: Recording) -> Totals:
 def by_users(run: Recording, totals: Totals, metrics: list[Metric]) -> dict[str, Outcome]:
     """Some of `OF_USERS` for each combination of labels that has users. A service's view has no phases."""
     service = run.topology.focus if run.whole else None
-    phases = [((label,), span) for label, span in measured_phases(run).items() if not service]
+    phases = [((label,), spans) for label, spans in measured_phases(run).items() if not service]
     outcomes = {}
     for region, workload, function in _selections(totals, is_of_service=service is not None):
         _, labels = MetricName("").with_labels(region=region, op=function, workload=workload, service=service)
-        for phase, span in [((), None), *phases]:
-            sample = Sample(run, (), region=region, function=function, workload=workload, phase=span, totals=totals)
+        for phase, spans in [((), None), *phases]:
+            sample = Sample(run, (), region=region, function=function, workload=workload, phase=spans, totals=totals)
             for metric in metrics:
                 outcomes[str(MetricName(metric.name, labels + phase))] = metric.outcome(sample)
     return outcomes
@@ -71,8 +71,10 @@ def _users(sample: Sample) -> Selection:
     return Selection(sample.region, sample.workload, sample.function)
 
 
-def _span(sample: Sample) -> Span:
-    return sample.phase or measured(sample.recording)
+def with_omitted_requests(sample: Sample) -> Requests | None:
+    """A sample's requests, and those that its closed loops omitted while they waited; None if they omitted none."""
+    run = sample.recording.whole or sample.recording
+    return _totals(sample).with_omitted(_users(sample), sample.spans) if run.closed_loops else None
 
 
 def _availability(sample: Sample) -> float | None:
@@ -81,17 +83,17 @@ def _availability(sample: Sample) -> float | None:
     groups = totals.table.groups(*users)
     of_open_loops = [group for group in groups if group.workload not in totals.table.closed_loops]
     if len(of_open_loops) == len(groups):
-        due = sample.counted.total + len(sample.unsent)
+        due = scheduled(sample)
         return sample.counted.answered / due if due else None
-    counts = totals.counts(of_open_loops, _span(sample))
-    shares = [totals.time_served(clients, _span(sample)) for clients in totals.with_same_clients(users, _span(sample))]
+    counts = totals.counts(of_open_loops, sample.spans)
+    shares = [totals.time_served(clients, sample.spans) for clients in totals.with_same_clients(users, sample.spans)]
     shares.append(counts.answered / counts.due if counts.due else None)
     return min((share for share in shares if share is not None), default=None)
 
 
 def _refused_share(sample: Sample) -> float | None:
     totals = _totals(sample)
-    counts = totals.counts(totals.table.groups(*_users(sample)), _span(sample))
+    counts = totals.counts(totals.table.groups(*_users(sample)), sample.spans)
     return counts.refused / counts.due if counts.due else None
 
 
@@ -99,7 +101,7 @@ def _stale_reads_share(sample: Sample) -> float | None:
     totals, users = _totals(sample), _users(sample)
     if sample.phase is None and not any(users):  # with labels, it is measured only if it has a value without any
         require_judged_reads(sample)
-    counts = totals.counts(groups_of_reads(sample.recording, totals.table.groups(*users)), _span(sample))
+    counts = totals.counts(groups_of_reads(sample.recording, totals.table.groups(*users)), sample.spans)
     return counts.stale / counts.ok if counts.ok else None
 
 
@@ -110,7 +112,7 @@ def groups_of_reads(run: Recording, groups: Groups) -> Groups:
 
 
 def _outages(sample: Sample) -> list[list[Span]]:
-    return _totals(sample).outages(_users(sample), _span(sample))
+    return _totals(sample).outages(_users(sample), sample.spans)
 
 
 def _longest_outage_ms(sample: Sample) -> float | None:
@@ -129,7 +131,7 @@ def _outage_is_bound(sample: Sample) -> int | None:
 
 
 def _delivery_max_ms(sample: Sample) -> float | None:
-    wait_ns = _totals(sample).longest_wait_ns(_users(sample)._replace(function=DELIVERY), _span(sample))
+    wait_ns = _totals(sample).longest_wait_ns(_users(sample)._replace(function=DELIVERY), sample.spans)
     return None if wait_ns is None else wait_ns / MS
 
 
@@ -144,11 +146,11 @@ def _groups_of_downtime(sample: Sample) -> list[Group]:
 
 
 def _downtime_ms(sample: Sample) -> float | None:
-    return _totals(sample).table.downtime_ms(_groups_of_downtime(sample), sample.phase)
+    return _totals(sample).table.downtime_ms(_groups_of_downtime(sample), *sample.spans)
 
 
 def _downtime_is_bound(sample: Sample) -> int | None:
-    return 1 if _totals(sample).table.is_lower_bound(_groups_of_downtime(sample), sample.phase) else None
+    return 1 if _totals(sample).table.is_lower_bound(_groups_of_downtime(sample), sample.spans[-1]) else None
 
 
 AVAILABILITY = Metric(

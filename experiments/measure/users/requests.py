@@ -19,6 +19,7 @@ from splitbrain.experiments.measure.recording import Recording, Unsent
 from splitbrain.experiments.measure.recording.answers import answered_in, with_answers
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span
+from splitbrain.experiments.measure.users.spans import covers
 
 _OUTCOMES = ["ok", "fail", "info"]
 OK, FAILED, UNKNOWN = range(len(_OUTCOMES))
@@ -71,6 +72,11 @@ class Requests(NamedTuple):
 
     def due_in(self, span: Span) -> Requests:
         return self.where(slice(*self.due_ns.searchsorted(span)))
+
+    def due_in_any(self, spans: Sequence[Span]) -> Requests:
+        """Those that were due in one or more spans, which are in order and apart."""
+        around = self.due_in(Span(spans[0].begin_ns, spans[-1].end_ns))
+        return around if len(spans) == 1 else around.where(covers(spans, around.due_ns))
 
 
 def merged(parts: Sequence[Requests]) -> Requests:

@@ -1,14 +1,15 @@
 """Arithmetic on sets of spans."""
 
 from collections.abc import Iterable, Sequence
-from typing import TypeAlias
+from typing import TYPE_CHECKING, TypeAlias
 
-import numpy as np
-from numpy.typing import NDArray
-
+from splitbrain.experiments.measure import numpy_later as np
 from splitbrain.experiments.measure.recording.span import Span
 
-Times: TypeAlias = NDArray[np.int64]  # in ns; in place of spans, the beginning and the end of each
+if TYPE_CHECKING:
+    from numpy.typing import NDArray
+
+Times: TypeAlias = "NDArray[np.int64]"  # in ns; in place of spans, the beginning and the end of each
 
 
 def length_ns(spans: Iterable[Span]) -> int:

@@ -100,10 +100,15 @@ class Table:
         throughput_ops_s = answered * 1e9 / length_ns
         return WindowCell(count, answered, self.served_time(groups, spans), p50, p99, throughput_ops_s, stale, refused)
 
-    def downtime_ms(self, groups: Collection[Group], span: Span | None = None) -> float | None:
-        """The downtime of the worst of these groups, which is that of its pool; None without groups."""
+    def downtime_ms(self, groups: Collection[Group], *spans: Span) -> float | None:
+        """The downtime of the worst of these groups, which is that of its pool; None without groups.
+
+        Args:
+            spans: the time that counts, which is by default the measured time.
+        """
         hit = self._hit.intersection(groups)
-        times_ns = [pool.downtime.within_ns(span or self.span) for pool in self._pools_of(hit)] if hit else []
+        pools = self._pools_of(hit) if hit else []
+        times_ns = [sum(map(pool.downtime.within_ns, spans or [self.span])) for pool in pools]
         return max(times_ns, default=0.0) / 1e6 if groups else None
 
     def is_lower_bound(self, groups: Collection[Group], span: Span | None = None) -> bool:

@@ -1,4 +1,4 @@
-"""The numbers of any users in any span of a run, from which the metrics of users take their values."""
+"""The numbers of any users in any phase of a run, from which the metrics of users take their values."""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -11,8 +11,9 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import in_columns
 from splitbrain.experiments.measure.users.constants import REFUSED
+from splitbrain.experiments.measure.users.omitted import omitted_requests
 from splitbrain.experiments.measure.users.outages import outages_in
-from splitbrain.experiments.measure.users.requests import OK, Group, Requests
+from splitbrain.experiments.measure.users.requests import OK, Group, Requests, merged
 from splitbrain.experiments.measure.users.spans import clipped
 from splitbrain.experiments.measure.users.table import Table
 
@@ -29,7 +30,7 @@ class Selection(NamedTuple):
 
 
 class Counts(NamedTuple):
-    """Requests that were due in a span."""
+    """Requests that were due in a phase."""
 
     due: int = 0
     answered: int = 0
@@ -45,47 +46,59 @@ class Totals:
         self.table = table
         self.groups = tuple(with_deliveries)
         self._requests = with_deliveries
-        self._counts_of: Callable[[Group, Span], Counts] = cache(self._count)
+        self._counts_of: Callable[[Group, tuple[Span, ...]], Counts] = cache(self._count)
         self._of_function: Callable[[str | None], Table] = cache(self._table_of_function)
 
-    def counts(self, groups: Collection[Group], span: Span) -> Counts:
-        by_group = [self._counts_of(group, span) for group in groups]
+    def counts(self, groups: Collection[Group], spans: Sequence[Span]) -> Counts:
+        by_group = [self._counts_of(group, tuple(spans)) for group in groups]
         return Counts(*map(sum, zip(*by_group, strict=True)))
 
-    def time_served(self, users: Selection, span: Span) -> float | None:
+    def time_served(self, users: Selection, spans: Sequence[Span]) -> float | None:
         """The share of the time in which the closed loops among some users were served; None if they had finished."""
         table = self._of_function(users.function)
-        return table.served_time(_closed_groups(table, users), [span])
+        return table.served_time(_closed_groups(table, users), spans)
 
     def client_time_ns(self, users: Selection, spans: Sequence[Span]) -> tuple[float, float]:
         """The two times of `time_served`, as `Table.client_time_ns` gives them."""
         table = self._of_function(users.function)
         return table.client_time_ns(_closed_groups(table, users), spans)
 
-    def with_same_clients(self, users: Selection, span: Span) -> list[Selection]:
+    def with_same_clients(self, users: Selection, spans: Sequence[Span]) -> list[Selection]:
         """Some users, and if their function had an outage, those of all functions.
 
         The clients of a closed loop may have spent that outage waiting for another function.
         """
-        if users.function and any(self.outages(users, span)):
+        if users.function and any(self.outages(users, spans)):
             return [users, users._replace(function=None)]
         return [users]
 
-    def outages(self, users: Selection, span: Span) -> list[list[Span]]:
-        """For each group among some users, the parts of its outages that lie in a span."""
-        return [_parts_in(span, outages) for group, outages in self._outages.items() if users.has(group)]
+    def outages(self, users: Selection, spans: Sequence[Span]) -> list[list[Span]]:
+        """For each group among some users, the parts of its outages that lie in some spans."""
+        return [_parts_in(spans, outages) for group, outages in self._outages.items() if users.has(group)]
 
-    def longest_wait_ns(self, users: Selection, span: Span) -> int | None:
-        """Of the answered requests that were due in a span; None without any."""
+    def longest_wait_ns(self, users: Selection, spans: Sequence[Span]) -> int | None:
+        """Of the answered requests that were due in some spans; None without any."""
         longest_ns = []
         for group in filter(users.has, self.groups):
-            requests = self._requests[group].due_in(span)
+            requests = self._requests[group].due_in_any(spans)
             if requests.answered.any():
                 longest_ns.append(int((requests.ended_ns - requests.due_ns)[requests.answered].max()))
         return max(longest_ns, default=None)
 
-    def _count(self, group: Group, span: Span) -> Counts:
-        requests = self.table.requests[group].due_in(span)
+    def with_omitted(self, users: Selection, spans: Sequence[Span]) -> Requests | None:
+        """Some users' requests in some spans, with those that a closed loop omitted; None if it omitted none."""
+        omitted = [requests.due_in_any(spans) for group, requests in self._omitted.items() if users.has(group)]
+        if not any(len(requests.sizes) for requests in omitted):
+            return None
+        due = [self.table.requests[group].due_in_any(spans) for group in self.table.groups(*users)]
+        return merged([*due, *omitted])
+
+    @cached_property
+    def _omitted(self) -> dict[Group, Requests]:
+        return omitted_requests(self.table)
+
+    def _count(self, group: Group, spans: Sequence[Span]) -> Counts:
+        requests = self.table.requests[group].due_in_any(spans)
         refusals = [error for error in set(requests.errors.tolist()) if error.startswith(REFUSED)]
         is_refused = np.isin(requests.errors, refusals) & requests.answered
         is_ok = requests.outcomes == OK
@@ -121,8 +134,11 @@ def _closed_groups(table: Table, users: Selection) -> list[Group]:
     return [group for group in table.groups(*users) if group.workload in table.closed_loops]
 
 
-def _parts_in(span: Span, outages: Sequence[Span]) -> list[Span]:
-    """The parts of one group's outages, which are in order and apart, that lie in a span."""
-    first = bisect_right(outages, span.begin_ns, key=lambda outage: outage.end_ns)
-    stop = bisect_left(outages, span.end_ns, key=lambda outage: outage.begin_ns)
-    return [clipped(outage, span) for outage in outages[first:stop]]
+def _parts_in(spans: Sequence[Span], outages: Sequence[Span]) -> list[Span]:
+    """The parts of one group's outages, which are in order and apart, that lie in some spans."""
+    parts: list[Span] = []
+    for span in spans:
+        first = bisect_right(outages, span.begin_ns, key=lambda outage: outage.end_ns)
+        stop = bisect_left(outages, span.end_ns, key=lambda outage: outage.begin_ns)
+        parts += (clipped(outage, span) for outage in outages[first:stop])
+    return parts

@@ -7,11 +7,12 @@ from typing import NamedTuple
 
 from splitbrain.experiments.define.plan.scenarios import is_baseline, row_title, scenario_of
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.measure.expect.judgement import Holds
+from splitbrain.experiments.measure.expect.judgement import WORST_FIRST, Holds, worst
 from splitbrain.experiments.measure.expect.limits import with_failures
 from splitbrain.experiments.results.decision.budget import Budget
 from splitbrain.experiments.results.decision.objectives import is_objective, judged_value, limit_of, objectives_of
 from splitbrain.experiments.results.harms.runs import Run
+from splitbrain.experiments.results.judge.group import design_holds
 from splitbrain.experiments.results.judge.judge import group_runs, judge_group, judged_line
 from splitbrain.experiments.results.overview.broken import all_broken, unmet
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE
@@ -21,7 +22,6 @@ from splitbrain.experiments.results.store.summary import SCHEDULE
 
 LEAST_DESIGNS = 2
 UNTESTED = "a step was not carried out"
-WORST_FIRST: tuple[Holds, ...] = (False, "unknown", True)
 
 
 class RunResult(NamedTuple):
@@ -66,13 +66,7 @@ class JudgedDesign(NamedTuple):
     runs: Sequence[Run]
     results: Mapping[str, Result]  # by the text of each objective that applies to it, as in `Decision.objectives`
     other_results: Sequence[OtherResult]
-
-    @property
-    def is_accepted(self) -> bool:
-        """Whether it meets its objectives, and all its runs are ok."""
-        is_any_missed = any(result.is_missed for result in self.results.values())
-        is_any_unmet = any(not result.is_expected for result in self.other_results)
-        return not is_any_missed and not is_any_unmet and all(run.summary.ok for run in self.runs)
+    is_accepted: bool
 
     @property
     def faults(self) -> frozenset[str]:
@@ -141,7 +135,7 @@ def judged_design(name: str, runs: Sequence[Run]) -> JudgedDesign:
                 lines.setdefault(text, line)
                 runs_by_text.setdefault(text, {}).setdefault(scenario, []).append(run)
     results = {text: _result(line, runs_by_text[text]) for text, line in lines.items()}
-    return JudgedDesign(name, runs, results, _other_results(runs))
+    return JudgedDesign(name, runs, results, _other_results(runs), is_accepted=design_holds(runs))
 
 
 def by_scenario_title(runs: Sequence[Run]) -> dict[str, list[Run]]:
@@ -168,7 +162,7 @@ def _result(line: expect.Expectation, runs_by_scenario: Mapping[str, Sequence[Ru
         of_scenario = [_run_result(line, run, scenario) for run in runs]
         run_results += of_scenario
         if line.share is None:
-            holds_by_scenario[scenario] = min((result.expected.holds for result in of_scenario), key=WORST_FIRST.index)
+            holds_by_scenario[scenario] = worst(result.expected.holds for result in of_scenario)
         else:
             holds_by_scenario[scenario], _, _ = expect.judge_group(line._replace(variants=()), group_runs(runs))
 

@@ -27,8 +27,7 @@ class Limit(NamedTuple):
 
 def is_objective(line: expect.Expectation) -> bool:
     """Whether an expectation says what one design must achieve. Others compare designs, or expect a failure."""
-    compares_designs = len({reference.variant for reference in line.references}) > 1
-    return not compares_designs and not expects_failure(line)
+    return not line.compares_variants and not expects_failure(line)
 
 
 def objectives_of(plan: Plan) -> list[expect.Expectation]:

@@ -3,6 +3,7 @@
 A request counts in the same period as on the screen. The labels and the denominators are those of the metrics.
 """
 
+import dataclasses
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -20,7 +21,8 @@ from splitbrain.experiments.measure.recording.final_phase import before_final_wa
 from splitbrain.experiments.measure.recording.services import by_service
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import Column
-from splitbrain.experiments.measure.users.requests import Groups
+from splitbrain.experiments.measure.users.omitted import omitted_requests
+from splitbrain.experiments.measure.users.requests import Groups, merged
 from splitbrain.experiments.measure.users.spans import covers
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.measure.users.totals import Selection, Totals
@@ -77,14 +79,14 @@ class _Counter:
         if of_open_loops == groups:
             return self._failed(self._all_requests())
         spendings = [self._failed(self._requests(table, of_open_loops))]
-        totals, span = Totals(table, table.requests), self._phase or table.span
-        for users in totals.with_same_clients(self._users, span):
-            spendings.append(self._time_down(totals, users, span))
+        totals, spans = Totals(table, table.requests), self._phase or (table.span,)
+        for users in totals.with_same_clients(self._users, spans):
+            spendings.append(self._time_down(totals, users, spans))
         return max(spendings, key=lambda spending: spending.bad_share)
 
     def too_slow(self) -> Spending:
-        """A request without an answer is too slow, unless the limit is only on the answers."""
-        requests = self._all_requests()
+        """A failed request is too slow and an omitted one counts, unless the limit is only on the answers."""
+        requests = self._all_requests(with_omitted=not self._limit.metric.of_answers)
         waits_ms, answers = requests.waits_ns / MS, requests.due - requests.failed
         is_slow = waits_ms >= self._limit.bound if self._limit.operator == "<" else waits_ms > self._limit.bound
         slow_answers = np.where(is_slow, answers, 0)
@@ -99,12 +101,16 @@ class _Counter:
         successful = reads.where(reads.errors == 0)
         return self._by_period("reads", successful, bad=successful.stale, total=successful.answered)
 
-    def _all_requests(self) -> Requests:
+    def _all_requests(self, *, with_omitted: bool = False) -> Requests:
         """With the calls that services made after the clients had stopped, which a metric of the history counts too."""
         recording = self._recording
         if recording.whole:
             recording = replace(recording, duration_ns=recording.end_ns)
         table = table_with(recording, {})
+        if with_omitted:
+            omitted = omitted_requests(table_with(self._recording, {}))
+            of_both = {group: merged([table.requests[group], rows]) for group, rows in omitted.items()}
+            table = dataclasses.replace(table, requests={**table.requests, **of_both})
         return self._requests(table, table.groups(*self._users))
 
     def _requests(self, table: Table, groups: Groups) -> Requests:
@@ -115,7 +121,7 @@ class _Counter:
         requests = measured_requests(evidence_of_requests(self._recording, table, awaited, {}), intervals, ())
         requests = requests._replace(counted_ns=requests.counted_ns.clip(max=intervals[-1].span.end_ns - 1))
         is_of_groups = np.array([group in groups for group in awaited], bool)[requests.groups]
-        return requests.where(is_of_groups & covers([self._phase or table.span], requests.due_ns))
+        return requests.where(is_of_groups & covers(self._phase or [table.span], requests.due_ns))
 
     def _failed(self, requests: Requests) -> Spending:
         return self._by_period("requests", requests, bad=requests.failed, total=requests.due)
@@ -127,9 +133,10 @@ class _Counter:
             counts.append(Count(int(bad[is_inside].sum()), int(total[is_inside].sum())))
         return Spending(unit, counts)
 
-    def _time_down(self, totals: Totals, users: Selection, span: Span) -> Spending:
+    def _time_down(self, totals: Totals, users: Selection, spans: Sequence[Span]) -> Spending:
         counts = []
         for period in self._periods:
-            down_ns, total_ns = totals.client_time_ns(users, period.parts_of(span))
+            parts = [part for span in spans for part in period.parts_of(span)]
+            down_ns, total_ns = totals.client_time_ns(users, parts)
             counts.append(Count(down_ns / SECOND, total_ns / SECOND))
         return Spending("client seconds", counts)

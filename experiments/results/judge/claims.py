@@ -1,6 +1,6 @@
 """Judges claims: compares a claimed value with the median of the measurements, or a bound with each of them."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Literal
 
 import msgspec
@@ -58,6 +58,7 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     measures: str = ""
     input: str = ""
     reason: str | msgspec.UnsetType = msgspec.UNSET  # if requests without an answer break its limit
+    scenarios: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET  # those in which it has this verdict
 
     @property
     def as_declared(self) -> bool:
@@ -71,13 +72,19 @@ def judge_claims(runs: Sequence[tuple[Plan, Summary]]) -> tuple[JudgedClaim, ...
     A claim about a variant that was not run, as with `--variant`, is left out, as expectations are.
     Each scenario is judged by itself; the result is that of the first whose verdict is not as declared, if any.
     """
-    results: dict[ClaimPlan, list[JudgedClaim]] = {}
-    for of_scenario in by_scenario(runs).values():
+    results: dict[ClaimPlan, dict[str, JudgedClaim]] = {}
+    for name, of_scenario in by_scenario(runs).items():
         variants = {plan.variant for plan, _ in of_scenario}
         for claim in dict.fromkeys(claim for plan, _ in of_scenario for claim in plan.claims):
             if variants_claimed(claim) <= variants:
-                results.setdefault(claim, []).append(_with_reason(_judge(claim, of_scenario), of_scenario))
-    return tuple(min(judged, key=lambda result: result.as_declared) for judged in results.values())
+                results.setdefault(claim, {})[name] = _with_reason(_judge(claim, of_scenario), of_scenario)
+    return tuple(map(_over_scenarios, results.values()))
+
+
+def _over_scenarios(results: Mapping[str, JudgedClaim]) -> JudgedClaim:
+    worst = min(results.values(), key=lambda result: result.as_declared)
+    alike = tuple(name for name, result in results.items() if name and result.verdict == worst.verdict)
+    return replace(worst, scenarios=alike) if alike else worst
 
 
 def variants_claimed(claim: ClaimPlan) -> set[str | None]:

@@ -1,4 +1,7 @@
-"""Decides whether a group of runs is ok. All commands, the pages and the library call `judgement_of`."""
+"""Decides whether a group of runs is ok. All commands, the pages and the library call `judgement_of`.
+
+A group is ok only if each of its designs holds, so the exit code, the decision and `tip` can't disagree.
+"""
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
@@ -39,4 +42,13 @@ def judgement_of(runs: Iterable[tuple[Plan, Summary]], *, is_whole: bool = True)
         return GroupJudgement((), (), ok=False, is_whole=False)
     runs = list(runs)
     judgement = GroupJudgement(judge_group(runs), judge_claims(runs), ok=False)
-    return judgement._replace(ok=judgement.is_met and all(summary.ok for _, summary in runs))
+    return judgement._replace(ok=judgement.is_met and _hold(runs, judgement.expected))
+
+
+def design_holds(runs: Sequence[tuple[Plan, Summary]]) -> bool:
+    """Whether all runs of a design are ok, and meet the lines that count runs. Claims judge a text, not a design."""
+    return _hold(runs, judge_group(runs))
+
+
+def _hold(runs: Sequence[tuple[Plan, Summary]], expected: Sequence[GroupExpected]) -> bool:
+    return all(summary.ok for _, summary in runs) and all(line.holds is True for line in expected)

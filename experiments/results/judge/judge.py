@@ -7,9 +7,12 @@ import msgspec
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.abilities import kind_of
+from splitbrain.experiments.define.plan.scenarios import design_of, scenario_of
+from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import NO_FINAL_PHASE, Verdict
+from splitbrain.experiments.measure.expect.judgement import WORST_FIRST
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import SERVICE, measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
@@ -301,7 +304,7 @@ def by_scenario(runs: Sequence[tuple[Plan, Summary]]) -> dict[str, list[tuple[Pl
 
 def _over_scenarios(results: Mapping[str, GroupExpected]) -> GroupExpected:
     """A line's worst result in any scenario, with the names and the values of the scenarios that have it."""
-    worst = min(results.values(), key=lambda result: (False, "unknown", True).index(result.holds))
+    worst = min(results.values(), key=lambda result: WORST_FIRST.index(result.holds))
     if list(results) == [""]:
         return worst
     alike = {name: result for name, result in results.items() if result.holds == worst.holds}
@@ -345,4 +348,6 @@ def variants_of(text: str) -> set[str | None]:
 
 def _group_run(plan: Plan, summary: Summary, *, by_fabric: bool) -> expect.GroupRun:
     run = as_group_run(summary, plan.variant, (plan.seed, plan.fabric if by_fabric else None))
-    return run._replace(point={path: str(value) for path, value in plan.matrix.items()})
+    point = {path: str(value) for path, value in plan.matrix.items()}
+    scenario = scenario_of(plan)
+    return run._replace(point=point, case=(design_of(without_seed_axis(plan)), scenario and scenario.name))

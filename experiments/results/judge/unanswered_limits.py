@@ -1,4 +1,4 @@
-"""Says when a limit on a latency percentile is unmet because of the requests that got no answer."""
+"""Says when a limit on a latency is unmet because of the requests that got no answer."""
 
 from collections.abc import Sequence
 
@@ -9,27 +9,32 @@ from splitbrain.experiments.text.plurals import counted
 
 def why_unanswered(line: expect.Expectation, runs: Sequence[expect.GroupRun]) -> str:
     """The reason with its remedy; empty if a line holds, is no such limit, or the answers alone break it."""
-    if (percentile := expect.limited_percentile(line.claim)) is None:
+    latencies = expect.limited_latencies(line.claim)
+    if not latencies:
         return ""
-    holds, _, _ = expect.judge_group(line, runs)
-    answers = [run._replace(metrics={**run.metrics, f"failed{percentile.labels}": 0}) for run in runs]
-    holds_of_answers, _, _ = expect.judge_group(line, answers)
-    if holds is True or holds_of_answers in (False, holds):
-        return ""
+    holds_of_answers, _, _ = expect.judge_group(expect.of_answers(line, latencies), runs)
+    for latency in latencies:
+        with_only_it = expect.of_answers(line, [other for other in latencies if other != latency])
+        holds, _, _ = expect.judge_group(with_only_it, runs)
+        if holds is not True and holds_of_answers not in (False, holds):
+            return _reason(with_only_it, latency, runs, is_broken=holds is False)
+    return ""
 
-    in_each_run = line._replace(share=None)
-    unmet = [run for run in runs if _is_about(line, run) and expect.judge_group(in_each_run, [run])[0] is not True]
-    counts = list(filter(None, (with_failures(percentile, run.metrics) for run in unmet)))
-    failed, due = sum(count.failed for count in counts), sum(count.due for count in counts)
-    requests = f"{failed:,} of {counted(due, 'request')}"
+
+def _reason(
+    line: expect.Expectation, latency: expect.Reference, runs: Sequence[expect.GroupRun], *, is_broken: bool
+) -> str:
+    variants = line.variants or [latency.variant]
+    meant = [run for run in runs if variants == [None] or run.variant in variants]
+    unmet = [run for run in meant if expect.judge_group(line._replace(share=None), [run])[0] is not True]
+    counts = list(filter(None, (with_failures(latency, run.metrics) for run in unmet)))
     where = f" in {counted(len(counts), 'run')}" if len(runs) > 1 else ""
-    effect = "which counts as too slow" if holds is False else "which may be too many"
-    if holds == "unknown" and any(run.without_lag for run in unmet):
+    if any(count.has_omitted for count in counts):
+        cause = f"the clients of a closed loop spent time waiting{where}"
+    else:
+        failed, due = sum(count.failed for count in counts), sum(count.due for count in counts)
+        cause = f"{failed:,} of {counted(due, 'request')}{where} got no response"
+    effect = "which counts as too slow" if is_broken else "which leaves their latency unknown"
+    if not is_broken and any(run.without_lag for run in unmet):
         effect = "perhaps because the machine was too small"
-    remedy = f"`{percentile._replace(of_answers=True)}` limits only the answered requests"
-    return f"{requests}{where} got no response, {effect} ({remedy})"
-
-
-def _is_about(line: expect.Expectation, run: expect.GroupRun) -> bool:
-    variants = line.variants or [reference.variant for reference in line.references if reference.variant]
-    return not variants or run.variant in variants
+    return f"{cause}, {effect} (`{latency._replace(of_answers=True)}` limits only the answered requests)"

@@ -5,7 +5,7 @@ from itertools import filterfalse
 
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.short_names import short_names
-from splitbrain.experiments.measure.checkers.own.errors import is_error, metric_errors
+from splitbrain.experiments.measure.checkers.own.errors import metric_errors
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.results.judge import Judged
 from splitbrain.experiments.results.overview.caveats import caveats
@@ -18,7 +18,6 @@ from splitbrain.experiments.results.overview.check_results import (
     other_expectations,
     result_word,
 )
-from splitbrain.experiments.results.overview.expectations import checker_of
 from splitbrain.experiments.results.overview.formatting import first_few
 from splitbrain.experiments.results.overview.measured import judged_by
 from splitbrain.experiments.results.store import Expected, Summary
@@ -36,23 +35,15 @@ def unmet(expected: Iterable[Expected], metrics: Mapping[str, float | None]) -> 
 def all_broken(judged: Summary | Judged) -> list[CheckResult]:
     """The checks and expectations that did not pass.
 
-    A check may be unknown if no expectation names it and it raised no error. Such checks are listed only if nothing
-    else explains why the run is not ok.
+    A run that is ok may have an unknown check, as one that its scenario excuses. That check is not listed.
     """
-    expected_checks = {checker_of(line.text) for line in judged.expect}
-    failures: list[CheckResult] = []
-    tolerated_unknowns: list[CheckResult] = []
-    for check in check_results(judged.verdicts, judged.expect, ok=judged.ok):
-        is_required = check.name in expected_checks or is_error(judged.verdicts[check.name])
-        if check.outcome == UNKNOWN and not is_required:
-            tolerated_unknowns.append(check)
-        elif check.outcome != PASSED:
-            failures.append(check)
-    failures += unmet(other_expectations(judged.verdicts, judged.expect), judged.metrics)
-    for name, reason in metric_errors(judged.no_value).items():
-        failures.append(CheckResult(name, UNKNOWN, reason))
-    is_explained = judged.ok or any(failure.outcome != EXPECTED_FAILURE for failure in failures)
-    return failures if is_explained else [*failures, *tolerated_unknowns]
+    not_broken = (PASSED, UNKNOWN) if judged.ok else (PASSED,)
+    checks = check_results(judged.verdicts, judged.expect, ok=judged.ok)
+    return [
+        *(check for check in checks if check.outcome not in not_broken),
+        *unmet(other_expectations(judged.verdicts, judged.expect), judged.metrics),
+        *(CheckResult(name, UNKNOWN, reason) for name, reason in metric_errors(judged.no_value).items()),
+    ]
 
 
 def broken_lines(summaries: Sequence[Summary], *, unless: Callable[[CheckResult], bool] = lambda _: False) -> list[str]:

@@ -36,7 +36,7 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
                 "as all clients were busy: with more `clients` they might have been answered"
             )
         unanswered = metrics.get(f"unanswered{metric.labels}")
-        if metric.name.startswith("latency_") and unanswered and not metric.of_answers:
+        if metric.name.startswith("latency_") and unanswered and not metric.of_answers and len(line.references) == 1:
             or_unsent = ", or found no free client" if unsent else ""
             left_out = counted(round(unanswered), "operation")
             yield f"this leaves out {left_out} that got no response or an error{or_unsent}"
@@ -48,7 +48,7 @@ def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = 
     if not unanswered:
         return ""
     unsent = metrics.get("unsent") or 0
-    total = (metrics.get("operations") or 0) + unsent
+    total = metrics.get("operations") or 0
     note = f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations"
     if effects and effects.errors is not None:
         errors = effects.errors

@@ -135,7 +135,8 @@ def _unanswered_of(period: RunPeriod, all_pieces: PiecesByGroup, groups: Sequenc
     pieces = [piece for of_group in by_group for piece in of_group]
     least_covered_ns = min(sum(piece.length_ns for piece in of_group) for of_group in by_group)
     requests = period.requests.where(period.is_in(pieces))
-    longest_wait_ns = int(requests.responses.waits_ns.max(initial=0))
+    responses = requests.responses
+    longest_wait_ns = int(responses.waits_ns.max(initial=0))
     longest_outage_ns = max(piece.whole.length_ns for piece in pieces)
     return Unanswered(
         users=frozenset(groups),
@@ -148,7 +149,7 @@ def _unanswered_of(period: RunPeriod, all_pieces: PiecesByGroup, groups: Sequenc
         lasts_to_end=all(lasts_to_end(period, of_group[-1]) for of_group in by_group),
         is_after_heal=all(piece.whole.begin_ns >= period.run.healed_from_ns for piece in pieces),
         failed=period.by_span(requests, requests.failed),
-        waited=int(requests.responses.due.sum()),
+        waited=int(responses.due.sum()),
         longest_wait_ms=longest_wait_ns / 1e6 if longest_wait_ns >= BACKLOG_FACTOR * longest_outage_ns else None,
     )
 

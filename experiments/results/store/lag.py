@@ -142,7 +142,7 @@ def is_unmet_by_lag(summary: Summary, line: Expected) -> bool:
     if line.holds is not False or not has_lag(summary):
         return False
     parsed = expect.parse(line.text)
-    if expect.limited_percentile(parsed.claim):  # it counts the failed requests, of which lag may explain none
+    if expect.limited_latencies(parsed.claim):  # it counts the failed requests, of which lag may explain none
         holds, _ = expect.judge(parsed, summary.metrics, {}, without_lag=lag_of(summary).best_values())
     else:
         best = {name: best_value(name, summary) for name in summary.metrics}

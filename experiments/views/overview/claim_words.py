@@ -125,8 +125,10 @@ def claim_word(verdict: Word) -> str:
 
 
 def verdict_text(claim: JudgedClaim) -> str:
-    """The verdict, and the declared one if that differs."""
+    """The verdict, its scenarios, and the declared verdict if that differs."""
     word = claim_word(claim.verdict)
+    if claim.scenarios:
+        word += f" under {', '.join(claim.scenarios)}"
     return word if claim.as_declared else f"{word}, not {claim_word(claim.declared)}"
 
 

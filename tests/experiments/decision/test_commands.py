@@ -84,9 +84,9 @@ def test_an_unknown_result_is_a_miss_and_keeps_its_reason(run):
     assert "needs at least 1,000" in said.out
 
 
-def test_a_share_of_runs_is_counted_for_each_design_and_the_exit_code_stays(run):
+def test_a_share_of_runs_is_counted_for_each_design_in_the_exit_code_too(run):
     said = run(expect=["latency_p95_ms < 30ms in 50% of runs"], repeat=2)
-    assert said.code == 0
+    assert said.code == 1
     assert ONLY_FAST in said.out
     assert "(holds in 0 of 2 runs)" in said.out
 

@@ -1,4 +1,4 @@
-"""An upper limit on a latency percentile counts a request without an answer as too slow."""
+"""An upper limit on a latency counts a request without an answer as too slow."""
 
 import pytest
 from support.histories.made import MS, WARM_UP_MS, figures, operation, recording
@@ -33,8 +33,16 @@ HOLDS = {
     "latency_p50_ms == 4ms": True,
     "latency_p50_ms >= 5ms": False,
     "latency_p99_ms > 1s": False,
-    "latency_p99_ms <= 2 * latency_p50_ms": True,
-    "latency_mean_ms < 5ms": True,
+    "latency_p99_ms <= 2 * latency_p50_ms": False,
+    "latency_p99_ms[answered=true] <= 2 * latency_p50_ms": True,
+    "latency_p99_ms[answered=true] < 2 * latency_p50_ms": False,  # failures don't help the larger side
+    "latency_p50_ms + latency_p90_ms < 1h": False,
+    "latency_p50_ms - latency_p90_ms < 0ms": True,
+    "latency_mean_ms < 5ms": "unknown",
+    "latency_mean_ms < 4ms": False,
+    "latency_mean_ms > 4ms": True,
+    "latency_mean_ms[answered=true] < 5ms": True,
+    "ok >= 85% * operations": False,
 }
 
 
@@ -70,7 +78,8 @@ def test_a_failure_names_the_unanswered_requests_unless_the_answers_are_too_slow
         ("b.latency_p99_ms < 1s", True, ""),
         ("latency_p99_ms < 1s in 30% of runs", True, ""),
         ("latency_p99_ms < 1s in 50% of runs", False, "4 of 20 requests in 2 runs got no response"),
-        ("a.latency_p99_ms <= b.latency_p99_ms", True, ""),
+        ("a.latency_p99_ms <= b.latency_p99_ms", False, "4 of 20 requests in 2 runs got no response"),
+        ("b.latency_p99_ms <= a.latency_p99_ms", True, ""),
     ],
 )
 def test_a_group_counts_them_in_each_run(metrics, text, holds, reason):
@@ -110,7 +119,7 @@ def test_the_metrics_that_an_earlier_release_stored_keep_their_result(limit, hol
         ("availability[answered=true]", "has no label 'answered'"),
     ],
 )
-def test_only_a_percentile_takes_the_label_and_only_as_true(metric, error):
+def test_only_a_latency_takes_the_label_and_only_as_true(metric, error):
     with pytest.raises(expect.MalformedExpectation, match=error):
         expect.reference(metric)
 

@@ -22,5 +22,5 @@ def test_labels_select_the_requests_of_a_factor():
     requests.lag_ns[(requests.users == 0) & (requests.due_ns >= ns(10))] = ns(0.005)
     factors = {"region=eu": 2, "region=us": 1, "during=early": 1, "during=late": 2}
     names = [f"latency_p50_ms[{label}]" for label in (*factors, "service=db", "region=ap")]
-    found = lag_factors(evidence, names, {"during=early": span(0, 10), "during=late": span(10, 10.01)})
+    found = lag_factors(evidence, names, {"during=early": (span(0, 10),), "during=late": (span(10, 10.01),)})
     assert found == {f"latency_p50_ms[{label}]": factor for label, factor in factors.items()}

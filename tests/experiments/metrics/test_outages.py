@@ -152,7 +152,7 @@ def test_no_value_depends_on_where_batches_end(history, unsent, faults, data):
     times_ns = sorted({0, *(one.intended_ns for one in history), *(one.ended_ns or 0 for one in history)})
     cuts_ns = data.draw(st.just(times_ns) | st.sets(st.sampled_from(times_ns)).map(sorted))
     run = recording(history, abandoned=unsent, faults=faults)
-    whole, spans = SharedCounts(run).served(None, None), list(phases_in(run).values()) or [measured(run)]
+    whole, spans = SharedCounts(run).served(None, None), list(phases_in(run).values()) or [(measured(run),)]
     batches = InBatches(whole, cuts_ns)
     assert batches.oks_in(spans) == whole.oks_in(spans)
     assert batches.uptime_in(spans, run.duration_ns) == whole.uptime_in(spans, run.duration_ns)

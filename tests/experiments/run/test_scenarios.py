@@ -65,12 +65,28 @@ def test_each_cell_is_the_run_of_a_file_without_scenarios(scenarios, own):
         ("availability < 90%", "own"),
         ("dynamo: linearizable is invalid", "own"),
         ("dynamo.availability > raft.availability", "own"),
-        ("dynamo.downtime_ms <= 2 * raft.downtime_ms", "calm down own"),
+        ("dynamo.downtime_ms <= 2 * raft.downtime_ms", "own"),
+        ("latency_p99_ms[op=read] < 2 * latency_p50_ms", "calm down own"),
     ],
 )
 def test_where_an_expectation_applies(line, where):
     found = plans(FILE | {"chaos": steps("pause"), "expect": [line]})
     assert names(plan for plan in found if plan.expect or plan.group_expect) == where.split()
+
+
+def test_a_line_that_names_a_fault_applies_wherever_a_step_has_that_name():
+    renamed = [step | {"name": "other"} for step in steps("crash")]
+    scenarios = FILE["scenarios"] | {"renamed": renamed}
+    found = plans(FILE | {"scenarios": scenarios, "chaos": steps("crash"), "expect": ["failed[during=crash] == 0"]})
+    assert names(plan for plan in found if plan.expect) == ["down", "own"]
+
+
+def test_the_results_of_what_stays_with_the_own_schedule_say_so(tmp_path):
+    lines = ["dynamo.availability >= raft.availability", "availability > 1%"]
+    claim = {"id": "C1", "says": "it responds", "shown_by": "availability > 1%"}
+    result = splitbrain.run(FILE | {"chaos": steps("pause"), "expect": lines, "claim": [claim]}, store=tmp_path, jobs=1)
+    assert [line.text for line in result.expect] == ["under own: dynamo.availability >= raft.availability"]
+    assert [claim.scenarios for claim in result.claims] == [("own",)]
 
 
 def test_a_check_that_is_expected_to_fail_runs_elsewhere_without_failing_the_run(tmp_path):

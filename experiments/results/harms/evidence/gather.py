@@ -72,7 +72,7 @@ def _group_outages(evidence: Evidence, recording: Recording) -> tuple[GroupOutag
     if evidence.requests.lag_ns.any():
         return tuple(evidence.outages())
     outages = []
-    for group, spans in enumerate(totals_of(recording).outages(Selection(), evidence.facts.span)):
+    for group, spans in enumerate(totals_of(recording).outages(Selection(), [evidence.facts.span])):
         outages += [GroupOutage(group, span) for span in spans]
     return tuple(outages)
 

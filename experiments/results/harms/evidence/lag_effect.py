@@ -13,10 +13,11 @@ import numpy as np
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metrics.phases import Phase
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.measure.users.constants import DELIVERY
-from splitbrain.experiments.measure.users.spans import length_ns, union
+from splitbrain.experiments.measure.users.spans import covers, length_ns, union
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence
 from splitbrain.experiments.results.store.lag import HOST_LAG
 
@@ -35,7 +36,7 @@ NEAR_TIMEOUT = 0.1
 _FIELDS_OF_USERS = {"region": "region", "workload": "workload", "op": "function"}  # by label
 
 
-def lag_factors(evidence: Evidence, names: Iterable[str], phases: Mapping[str, Span]) -> dict[str, float]:
+def lag_factors(evidence: Evidence, names: Iterable[str], phases: Mapping[str, Phase]) -> dict[str, float]:
     """The factor of each of these metrics that is one of the run's requests; none if no request had lag.
 
     Args:
@@ -59,21 +60,20 @@ def lag_factors(evidence: Evidence, names: Iterable[str], phases: Mapping[str, S
 
 
 def _requests_with(
-    labels: Iterable[tuple[str, str]], evidence: Evidence, phases: Mapping[str, Span]
+    labels: Iterable[tuple[str, str]], evidence: Evidence, phases: Mapping[str, Phase]
 ) -> RequestColumns | None:
     """The measured requests that a metric's labels select; None for a label that they lack, such as `service`."""
     facts, requests = evidence
     is_chosen = np.array([group.function != DELIVERY for group in facts.users], bool)
-    span = facts.span
+    spans: Phase = (facts.span,)
     for label, value in labels:
         if label in _FIELDS_OF_USERS:
             is_chosen &= [getattr(group, _FIELDS_OF_USERS[label]) == value for group in facts.users]
         elif f"{label}={value}" in phases:
-            span = phases[f"{label}={value}"]
+            spans = phases[f"{label}={value}"]
         else:
             return None
-    due = requests.due_in(span)
-    return due.where(is_chosen[due.users])
+    return requests.where(is_chosen[requests.users] & covers(spans, requests.due_ns))
 
 
 def _factors_of(requests: RequestColumns, *, is_closed: bool) -> dict[str, float]:

@@ -15,22 +15,36 @@ WHOLE = [Span(1_000 * MS, 11_000 * MS)]
 def test_a_phase_has_the_operations_that_are_due_in_it():
     metrics = metrics_of(every_100_ms(), faults=CRASHES)
     assert metrics["operations[phase=steady]"] == 10  # until a second before the first fault
-    assert metrics["operations[before=crash]"] == 20
-    assert metrics["operations[during=crash]"] == 10
-    assert metrics["operations[after=crash]"] == 5  # until the next fault
+    assert metrics["operations[before=crash#1]"] == 20
+    assert metrics["operations[during=crash#1]"] == 10
+    assert metrics["operations[after=crash#1]"] == 5  # until the next fault
     assert metrics["operations[before=crash#2]"] == 5  # since the last heal
     assert metrics["operations[during=crash#2]"] == 7
     assert metrics["operations[after=crash#2]"] == 50  # 5 s at most
 
 
+def test_the_name_of_a_step_covers_all_its_injections():
+    metrics = metrics_of(every_100_ms((3_600, 4_700)), faults=CRASHES)
+    assert metrics["operations[during=crash]"] == 10 + 7
+    assert metrics["availability[during=crash]"] == (6 + 5) / 17
+    assert metrics["throughput_ops_s[during=crash]"] == pytest.approx((6 + 5) / 1.7)
+    assert (metrics["longest_outage_ms[during=crash]"], metrics["no_answers_ms[during=crash]"]) == (400, 400 + 210)
+    assert metrics["downtime_ms[during=crash]"] == pytest.approx(450 + 150)
+
+
+def test_an_operation_counts_once_if_injections_overlap():
+    metrics = metrics_of(every_100_ms(), faults=[fault("crash", 3_000, 4_000), fault("crash", 3_500, 4_500, node=1)])
+    assert metrics["operations[during=crash]"] == 15
+
+
 def test_the_metrics_of_a_phase_cover_its_part_of_an_outage():
     metrics = metrics_of(every_100_ms((3_600, 4_100)), faults=CRASHES)
-    assert metrics["availability[during=crash]"] == 6 / 10
-    assert metrics["uptime[after=crash]"] == 400 / 500
-    assert metrics["throughput_ops_s[after=crash]"] == 4 / 0.5
-    assert metrics["longest_outage_ms[during=crash]"] == 400
-    assert metrics["downtime_ms[during=crash]"] == pytest.approx(4_000 - 3_550)
-    assert metrics["downtime_ms[after=crash]"] == pytest.approx(4_050 - 4_000)
+    assert metrics["availability[during=crash#1]"] == 6 / 10
+    assert metrics["uptime[after=crash#1]"] == 400 / 500
+    assert metrics["throughput_ops_s[after=crash#1]"] == 4 / 0.5
+    assert metrics["longest_outage_ms[during=crash#1]"] == 400
+    assert metrics["downtime_ms[during=crash#1]"] == pytest.approx(4_000 - 3_550)
+    assert metrics["downtime_ms[after=crash#1]"] == pytest.approx(4_050 - 4_000)
 
 
 def test_a_phase_has_its_own_slowest_answer():
@@ -42,7 +56,7 @@ def test_a_phase_has_its_own_slowest_answer():
 def test_an_unsent_operation_at_the_heal_is_due_after_the_fault():
     metrics = metrics_of(every_100_ms(), abandoned=[unsent(4_000)], faults=CRASHES)
     assert metrics["availability[during=crash]"] == 1
-    assert metrics["availability[after=crash]"] == 5 / 6
+    assert metrics["availability[after=crash#1]"] == 5 / 6
 
 
 def test_windows_divide_the_measured_time():
@@ -120,9 +134,10 @@ def test_a_fault_ends_the_steady_state_only_if_clients_still_send(at_ms, operati
     assert metrics_of(every_100_ms(), faults=faults)["operations[phase=steady]"] == operations
 
 
-def test_after_50_faults_only_the_first_of_each_kind_has_phases():
+def test_after_50_faults_an_injection_is_only_in_the_phases_of_its_step():
     crashes = [fault("crash", at_ms, at_ms + 50) for at_ms in range(2_000, 2_000 + 51 * 100, 100)]
     phases = phases_in(recording(faults=[*crashes, fault("pause", 9_000, 9_500)]))
     assert "during=crash#50" in phases
     assert "during=crash#51" not in phases
+    assert len(phases["during=crash"]) == 51
     assert "during=pause" in phases

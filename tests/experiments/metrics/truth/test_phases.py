@@ -62,7 +62,7 @@ def test_the_steady_state_ends_a_second_before_the_first_fault():
 def test_hundreds_of_faults_give_few_metrics():
     faults = [*(fault(ms, number=ms) for ms in range(200, 500)), replace(fault(600), step="last")]
     labels = faults_among(measure(recording(faults=faults)))
-    assert labels == ["crash", *(f"crash#{number}" for number in range(2, MEASURED + 1)), "last"]
+    assert labels == ["crash", *(f"crash#{number}" for number in range(1, MEASURED + 1)), "last"]
 
 
 @pytest.mark.parametrize(
