@@ -97,6 +97,7 @@ def _run_all(wanted: RunRequest, store: Path, address: str | None, jobs: int | N
             store=store,
             group=group,
             source=wanted.source,
+            folders=wanted.folders,
             address=address,
             workers=jobs,
             group_size=len(wanted.plans),

@@ -258,6 +258,7 @@ def run_all(
         store=store,
         group=group,
         source=wanted.source,
+        folders=wanted.folders,
         address=address,
         second_core=jobs != 1,
         workers=jobs,

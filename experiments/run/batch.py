@@ -47,6 +47,7 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     store: Path
     group: str
     source: bytes | None = None  # the bytes of the experiment file
+    folders: Sequence[Path] = ()  # as in `Spec`
     address: str | None = None  # of a running Ray cluster; simulator runs become its tasks
     workers: int | None = None  # runs at a time; None: one per core, and on a local Ray see `overlap.py`
     metered: bool = False  # pass the metrics to `watch` too
@@ -237,6 +238,7 @@ def _run_one(
         batch.store,
         group=batch.group,
         source=batch.source,
+        folders=batch.folders,
         address=batch.address,
         metered=batch.metered,
         second_core=batch.second_core,
@@ -301,7 +303,8 @@ def _as_tasks(batch: Batch) -> Iterator[Ended]:
     tasks = (
         RunTask(plan, batch.group, batch.source, batch.total, queued_ns) for plan, queued_ns in batch.dated_plans()
     )
-    for index, outcome in map_function(run_task, tasks, address=batch.address, files=user_files(batch.plans)):
+    files = user_files(batch.plans, batch.folders)
+    for index, outcome in map_function(run_task, tasks, address=batch.address, files=files):
         if isinstance(outcome, Exception):
             yield index, outcome
             continue

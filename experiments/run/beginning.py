@@ -37,7 +37,7 @@ def begin_group(request: RunRequest, store: Path, *, may_continue: bool = True) 
     from splitbrain.experiments.results.store.inputs import inputs_of_plans, keep_inputs  # lazy: likewise
     from splitbrain.experiments.run.resuming import continued  # lazy: a plain run needs none of these
 
-    inputs = inputs_of_plans(plans, request.file.parent if request.file else None, store)
+    inputs = inputs_of_plans(plans, request.folders, store)
 
     def choose(running: set[str]) -> Begun:
         with suppress(StoreError, OSError):  # a damaged group is not continued

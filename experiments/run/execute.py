@@ -61,6 +61,7 @@ def execute(
     group: str,
     watch: Callable[[Progress], None],
     source: bytes | None = None,
+    folders: Collection[Path] = (),
     address: str | None = None,
     metered: bool = False,
     second_core: bool = False,
@@ -79,6 +80,7 @@ def execute(
     Args:
         group: the name shared by the runs of one command.
         source: the experiment file as it was given, if there is one.
+        folders: as in `run_plan`.
         address: of a running Ray cluster.
         metered: pass the run's metrics to `watch` too.
         second_core: let a second process finalise and judge a long simulated run. Its recording is not returned then.
@@ -102,6 +104,7 @@ def execute(
         group,
         watch,
         source,
+        folders,
         address,
         metered,
         second_core,
@@ -144,6 +147,7 @@ class _Execution(msgspec.Struct, frozen=True):
     group: str
     watch: Callable[[Progress], None]
     source: bytes | None
+    folders: Collection[Path]
     address: str | None
     metered: bool
     second_core: bool
@@ -252,6 +256,7 @@ class _Execution(msgspec.Struct, frozen=True):
             folder.path,
             watch=of_simulator if plan.fabric == SIMULATOR else on_progress,
             address=self.address,
+            folders=self.folders,
             machines=self.machines,
             about=labels,
             follow=on_entries,

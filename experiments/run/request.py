@@ -58,6 +58,7 @@ class RunRequest(NamedTuple):
     warnings: tuple[Problem, ...] = ()  # legal but odd settings in the file
     file: Path | None = None  # the experiment file
     originals: Originals = {}  # the stored runs that the plans repeat
+    folders: tuple[Path, ...] = ()  # as in `Spec`
 
     @property
     def revision_warnings(self) -> list[str]:
@@ -179,7 +180,7 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
         from splitbrain.experiments.run.rerun_notes import Original, run_name  # lazy: only for findings
 
         originals[run_name(found[0])] = Original(header.revision, header.digest or None)
-    return RunRequest(found, source, warnings, path, originals)
+    return RunRequest(found, source, warnings, path, originals, spec.folders)
 
 
 def load_changed(path: Path, changes: Changes) -> tuple[Spec, list[Plan]]:

@@ -26,7 +26,7 @@ STORES = sorted(RELEASED.glob("*/store"))
 
 
 def sent(folder: Path, experiment: object = None) -> set[str]:
-    archive = archive_of(UserFiles(frozenset([folder])) if experiment is None else user_files(experiment))
+    archive = archive_of(UserFiles(frozenset([folder])) if experiment is None else user_files(experiment, [folder]))
     with tarfile.open(fileobj=io.BytesIO(archive.data)) as entries:
         return {os.path.relpath(f"/{entry.name}", folder) for entry in entries if entry.isfile()}
 
@@ -48,7 +48,6 @@ def random_tree(rng: random.Random) -> dict[str, str]:
 @pytest.fixture
 def project(tmp_path, monkeypatch) -> Path:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("splitbrain.experiments.define.plan.user_files.experiment_folders", {tmp_path})
     return tmp_path
 
 

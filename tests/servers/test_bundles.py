@@ -173,7 +173,7 @@ def test_any_change_to_a_bundle_outdates_its_runs_and_no_others(tmp_path, edit):
         (root / "usr/share/deep/link").symlink_to("/")
 
     def snapshot():
-        return inputs_of({"system": {"server": {"image": str(tmp_path / "used")}}}, tmp_path, tmp_path / "runs")
+        return inputs_of({"system": {"server": {"image": str(tmp_path / "used")}}}, [tmp_path], tmp_path / "runs")
 
     before = snapshot()
     time.sleep(TICK_S)

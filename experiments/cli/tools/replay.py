@@ -112,13 +112,13 @@ def replay_command(
     target = single_target(target, store)
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
-    plan, original = (flight.plan, Original(flight.revision)) if flight else _first_run(target, store)
+    plan, original, folders = (flight.plan, Original(flight.revision), ()) if flight else _first_run(target, store)
     require(plan, "simulate", "replay", "`splitbrain run` makes a new run, and a run's folder has their logs")
     marks, inspects = marks_in(target), (until, node, around, watch) != (None,) * 4
     if (steering := SteerOptions(fabric, steer, address)).is_asked:
         if plan.order is not None:
-            plan, original = _first_run(timed_run_of(target), store)
-        return with_notes(steered_again(plan, steering, looks=inspects), [original.note(None)])
+            plan, original, folders = _first_run(timed_run_of(target), store)
+        return with_notes(steered_again(plan, steering, looks=inspects, folders=folders), [original.note(None)])
     if not flight and (reason := why_not_repeatable(plan)) is not None:
         warn(f"{reason}: this is another run of its plan, whose times, states and results may differ")
     elif marks is not None and not inspects:
@@ -168,13 +168,13 @@ def replay_command(
     return answer if flight else with_notes(answer, [original.note(digest)])  # a flight has matched, output by output
 
 
-def _first_run(target: str, store: Path) -> tuple[Plan, Original]:
-    """A target's first plan on the simulator, and the stored run that it repeats. Raises as `plans_of`."""
+def _first_run(target: str, store: Path) -> tuple[Plan, Original, tuple[Path, ...]]:
+    """A target's first plan on the simulator, the stored run that it repeats, and its folders. Raises as `plans_of`."""
     request = plans_of(target, store, Changes(fabric=SIMULATOR))
     for warning in request.revision_warnings:
         warn(warning)
     plan = request.plans[0]
-    return plan, request.originals.get(run_name(plan), Original(REVISION))
+    return plan, request.originals.get(run_name(plan), Original(REVISION)), request.folders
 
 
 def _warn_of_other_fabric(target: str, fabric: str) -> None:

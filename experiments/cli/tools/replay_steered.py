@@ -1,6 +1,7 @@
 """`splitbrain replay --fabric ray --steer`: run in the simulator's order on real sockets, and judge the run."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
+from pathlib import Path
 from typing import Any
 
 import click
@@ -42,11 +43,12 @@ def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
-def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
+def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool, folders: Collection[Path]) -> Answer:
     """Run a plan on steered hosts.
 
     Args:
         looks: whether one of the options that inspect a simulated run was given.
+        folders: as in `run_plan`.
 
     Raises: BadRequest; FabricError.
     """
@@ -59,7 +61,7 @@ def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
     if plan.order is not None:
         raise BadRequest("--steer: only the simulator can follow `order`; leave out --fabric ray and --steer")
     require(plan, "steer", "--steer", "use `splitbrain run --fabric ray`")
-    return answer(plan, run_steered(plan, address=asked.address))
+    return answer(plan, run_steered(plan, address=asked.address, folders=folders))
 
 
 def answer(plan: Plan, steering: Steering) -> Answer:

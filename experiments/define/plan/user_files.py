@@ -3,7 +3,7 @@
 import os
 import re
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
 from msgspec import Struct
@@ -15,7 +15,7 @@ from splitbrain.cluster.user_modules import imported_beside
 from splitbrain.cluster.user_places import is_users_file
 from splitbrain.experiments.define.plan.code_digest import texts_with_imports
 from splitbrain.experiments.define.spec.program_command import with_absolute_paths
-from splitbrain.experiments.define.spec.relative_paths import FOLDER, experiment_folders
+from splitbrain.experiments.define.spec.relative_paths import FOLDER
 
 COMMANDS = (".program.command", ".system.settings.command")  # in a document, and in a plan
 PROFILES = (".capacity", ".latency", ".latency.file")  # a hunt's workers read them; a plan has their content
@@ -28,8 +28,12 @@ MODULE = re.compile(r"-m\s+([\w.]+)|\s([\w.]+):[a-z_]")  # python -m app, or uvi
 SYSTEM_FOLDERS = ("/bin", "/sbin", "/lib", "/usr", "/opt", "/etc", "/nix", "/snap", "/proc", "/sys", "/Library")
 
 
-def user_files(experiment: object) -> UserFiles:
-    """The folders of the code that plans or documents name, and those of the experiment files above that code."""
+def user_files(experiment: object, experiment_folders: Collection[Path] = ()) -> UserFiles:
+    """The folders of the code that plans or documents name, and those of their experiment files above that code.
+
+    Args:
+        experiment_folders: as `Spec.folders`. A plan does not record them, since they change no run.
+    """
     texts = set(_texts(experiment, ""))
     places = (match[1] for _, text in texts if (match := CLASS.fullmatch(text)))
     classes = {_absolute(path) for path in places if os.path.isfile(path) and is_users_file(path)}

@@ -56,6 +56,7 @@ class Tree:
     has_replaced: bool = field(default=False, compare=False)  # whether it is a null over a scenario or a workload
     is_stored: bool = field(default=False, compare=False)  # whether it is a scalar that an earlier release has stored
     as_typed: str = field(default="", compare=False)  # for a part of `[1,500ms]`: the text that YAML has split
+    folders: tuple[Path, ...] = field(default=(), compare=False)  # only `read_extended` sets it: see `Spec.folders`
 
     @property
     def is_forgotten(self) -> bool:

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import cache
 from itertools import islice, starmap
 from pathlib import Path
@@ -38,7 +39,7 @@ from splitbrain.experiments.define.spec.points import with_overrides as with_ove
 from splitbrain.experiments.define.spec.problem import Finding, InvalidFile, Problem, dotted_path, path_text
 from splitbrain.experiments.define.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.define.spec.real_checks import fabric_for
-from splitbrain.experiments.define.spec.relative_paths import experiment_folders, file_in, resolve_paths
+from splitbrain.experiments.define.spec.relative_paths import file_in, resolve_paths
 from splitbrain.experiments.define.spec.short_forms import expanded
 from splitbrain.experiments.define.spec.stored_files import read_experiment, revision_warnings
 from splitbrain.experiments.define.spec.typing_slips import split_at_comma
@@ -71,6 +72,7 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
 
     path: Path
     points: tuple[Point, ...]
+    folders: tuple[Path, ...] = ()  # the file's own, and then those of the files that it extends; a mapping has none
     warnings: tuple[Problem, ...] = ()  # settings that are legal but suspicious
     idle: tuple[Problem, ...] = ()  # the warnings about settings that have no effect
     merges: tuple[Problem, ...] = ()  # those about overrides that keep more than they list, or remove nothing
@@ -130,7 +132,15 @@ def spec_of(
     of_code = tuple(dict.fromkeys(_of_code(points, trees)))
     built_in = set(map(str, BUILT_IN.values()))
     warnings = [*dict.fromkeys(each for each in warnings if each.file not in built_in), *idle, *of_code]
-    return Spec(path=path, points=tuple(narrowed), warnings=tuple(warnings), idle=idle, merges=merges, of_code=of_code)
+    return Spec(
+        path=path,
+        points=tuple(narrowed),
+        folders=written.folders,
+        warnings=tuple(warnings),
+        idle=idle,
+        merges=merges,
+        of_code=of_code,
+    )
 
 
 def _within_scenarios(tree: Tree, points: Sequence[Point]) -> list[Point]:
@@ -375,11 +385,10 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
     folder = folder or path.parent
     tree = resolve_paths(read_experiment(path), folder)
     tree = expanded(tree, is_override=overrides.EXTENDS in tree.keys)
-    experiment_folders.add(folder.resolve())
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
     if extends is None:
-        return with_client_dirs(tree, folder)
+        return replace(with_client_dirs(tree, folder), folders=(folder.resolve(),))
     chain = (*above, path.resolve())
     if not isinstance(extends.value, str):
         raise InvalidFile([tree.problem(("extends",), "write the file that this one builds on: extends: other.yaml")])
@@ -390,10 +399,10 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
     if base.resolve() in chain or len(chain) >= MAX_EXTENDED:
         cycle = " -> ".join(file.name for file in (*chain, base))
         raise InvalidFile([tree.problem(("extends",), f"files extend one another in a cycle: {cycle}")])
-    # A description may state results, which this file's changes may refute.
-    inherited = overrides.without(read_extended(base, chain), ("description",))
+    base_tree = read_extended(base, chain)
+    inherited = overrides.without(base_tree, ("description",))  # it may state results, which this file may refute
     tree = overrides.merged(inherited, overrides.without(tree, ("extends",)))
-    return with_client_dirs(tree, folder)
+    return replace(with_client_dirs(tree, folder), folders=(folder.resolve(), *base_tree.folders))
 
 
 def source_of(path: Path) -> bytes:

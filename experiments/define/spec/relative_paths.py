@@ -34,8 +34,6 @@ COMMAND = "program.command"
 FOLDER = "client_dir"
 IMAGE = "server.image"
 
-experiment_folders: set[Path] = set()  # of the files read so far; a cluster is sent those that hold the code it runs
-
 
 def resolve_paths(tree: Tree, folder: Path, key: str = "", *, place: Keys = ()) -> Tree:
     """The tree with absolute paths for the named files that exist in this folder."""

@@ -98,26 +98,26 @@ def outdated_by(names: Iterable[str]) -> Standing:
     return Standing(False, f"{some(names)} changed")
 
 
-def inputs_of_plans(plans: Sequence[Plan], folder: Path | None, store: Path) -> Snapshot | None:
+def inputs_of_plans(plans: Sequence[Plan], folders: Sequence[Path], store: Path) -> Snapshot | None:
     """As `inputs_of`; None if no plan has code of the user's, since a plan holds all else that its run reads."""
     with_code = [plan for plan in plans if has_user_code(plan)]
-    return inputs_of(with_code, folder, store) if with_code else None
+    return inputs_of(with_code, folders, store) if with_code else None
 
 
-def inputs_of(experiment: object, folder: Path | None, store: Path) -> Snapshot:
+def inputs_of(experiment: object, folders: Sequence[Path], store: Path) -> Snapshot:
     """The files in an experiment's folder and in those of its code, and what that code imports from elsewhere.
 
     Args:
         experiment: plans or documents.
-        folder: that of the experiment file, if there is one.
+        folders: as `Spec.folders`. That of an extended file counts only if the code is below it.
     """
     from splitbrain.cluster.user_modules import imported_beside  # lazy: only for the user's code
     from splitbrain.experiments.define.plan.code_digest import texts_with_imports  # lazy: only for the user's code
     from splitbrain.experiments.define.plan.user_files import user_files  # lazy: only for the user's code
 
-    files = user_files(experiment)
+    files = user_files(experiment, folders)
     imported = texts_with_imports(path for path in files.named if path.suffix == ".py")
-    snapshot = snapshot_of((*files.folders, *filter(None, [folder])), {*files.named, *imported}, store)
+    snapshot = snapshot_of((*files.folders, *folders[:1]), {*files.named, *imported}, store)
     for bundle in files.bundles:
         snapshot.hashes[str(bundle)] = fingerprint(bundle)
     # What runs may not be what is on disk: a stored run's copy, or a module that was imported before an edit.

@@ -16,7 +16,6 @@ import pytest
 from support.waiting import LOOK_EVERY_S
 
 from splitbrain.cluster import user_class, user_imports, user_modules
-from splitbrain.experiments.define.spec.relative_paths import experiment_folders
 
 CLOSED_WITHIN_S = 60
 RAY_LOG = "python-core-driver"  # stays open in a process that has ever connected to Ray
@@ -34,9 +33,7 @@ def restored_process():
     """Restore signal handlers and the garbage collector, and unload users' files: a user's next command has none."""
     handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)}
     threshold, path, modules = gc.get_threshold(), list(sys.path), set(sys.modules)
-    known_folders = set(experiment_folders)
     yield
-    experiment_folders.intersection_update(known_folders)  # or else a folder such as /tmp is an input of later runs
     for number, handler in handlers.items():
         signal.signal(number, handler)
     gc.set_threshold(*threshold)

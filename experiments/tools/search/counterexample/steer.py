@@ -5,7 +5,7 @@ sockets, records go to disks, and each node has its own process.
 """
 
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
 
 import msgspec
@@ -47,12 +47,14 @@ def run_steered(
     *,
     order_of: Plan | None = None,
     address: str | None = None,
+    folders: Collection[Path] = (),
     watch: Callable[[Progress], None] | None = None,
 ) -> Steering:
     """Simulate a plan for its order, and run it on the Ray fabric in that order.
 
     Args:
         order_of: another plan, whose order is kept as far as this one's nodes do the same.
+        folders: as in `run_plan`.
 
     Raises: splitbrain.cluster.fabric.FabricError if the fabric failed.
     """
@@ -63,7 +65,7 @@ def run_steered(
         script = script_of(runner.setup_of(simulated, name="script"), runner.controller_of(simulated))
         setup = msgspec.structs.replace(runner.setup_of(plan, name=Path(name).name), script=script)
         result: FabricResult = load_fabric("ray")(
-            setup, Idle(), folder, watch or (lambda _: None), address=address, files=user_files(plan)
+            setup, Idle(), folder, watch or (lambda _: None), address=address, files=user_files(plan, folders)
         )
         recording = finalise(folder, msgspec.structs.replace(plan, fabric="ray"))
     recording = msgspec.structs.replace(recording, looked=plan_actors.checks_invariants(plan))

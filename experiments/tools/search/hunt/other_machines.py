@@ -26,7 +26,7 @@ def try_on_cluster(
     """As `Outcomes`, for batches of one seed. Raises FabricError if a machine's result is not this machine's."""
     compared: set[tuple[str, bool]] = set()
     for index, outcome in map_function(
-        _try_there, batches, address=address, deadline_s=deadline_s, files=user_files(target)
+        _try_there, batches, address=address, deadline_s=deadline_s, files=user_files(target, target.swarm.folders)
     ):
         if isinstance(outcome, Exception):
             yield index, outcome

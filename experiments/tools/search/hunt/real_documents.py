@@ -1,6 +1,6 @@
 """Runs documents of real servers. A failing run can't be repeated, so it stays in the store; others don't."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import closing
 from functools import partial
 from pathlib import Path
@@ -23,10 +23,10 @@ from splitbrain.experiments.tools.search.hunt.attempt import FABRIC, Attempt
 
 
 class RealDocuments:
-    """Runs drawn documents on Ray; `most` is as in `side_by_side`."""
+    """Runs drawn documents on Ray; `most` is as in `side_by_side`, and `folders` as in `run_plan`."""
 
-    def __init__(self, store: Path, address: str | None, most: int | None) -> None:
-        self._store, self._address, self._most = store, address, most
+    def __init__(self, store: Path, address: str | None, most: int | None, *, folders: Collection[Path] = ()) -> None:
+        self._store, self._address, self._most, self._folders = store, address, most, folders
 
     def rerun(self, document: dict[str, Any], times: int) -> Iterator[Attempt]:
         """Run a document several times. Raises KeyboardInterrupt."""
@@ -45,7 +45,14 @@ class RealDocuments:
     ) -> Attempt:
         source = yaml_of(document).encode()
         finished = execute(
-            plan, self._store, group=new_group(), watch=watch, source=source, address=self._address, machines=machines
+            plan,
+            self._store,
+            group=new_group(),
+            watch=watch,
+            source=source,
+            folders=self._folders,
+            address=self._address,
+            machines=machines,
         )
         if finished.summary.interrupted:
             remove(finished.path)

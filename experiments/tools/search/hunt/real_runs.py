@@ -64,7 +64,7 @@ def real_runs(target: HuntTarget, effort: Effort, store: Path) -> Iterator[RealR
         yield None
         return
     with fabric_session(RAY, effort.address):
-        yield RealRuns(store, effort.address, effort.jobs)
+        yield RealRuns(store, effort.address, effort.jobs, folders=target.swarm.folders)
 
 
 def _check_repeats_here(plans: list[Plan]) -> None:

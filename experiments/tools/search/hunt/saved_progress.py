@@ -76,8 +76,8 @@ def begin(store: Path, target: HuntTarget, first: int, *, resume: bool, runs: in
 def _inputs(target: HuntTarget, store: Path) -> Snapshot | None:
     """A hunt's input files. Without code of the user's, they are the profiles that it names; None if it names none."""
     if _has_user_code(target):
-        return inputs_of(target, target.swarm.folder, store)
-    return inputs_of(target, None, store) if user_files(target).named else None
+        return inputs_of(target, target.swarm.folders, store)
+    return inputs_of(target, (), store) if user_files(target).named else None
 
 
 def _has_user_code(target: HuntTarget) -> bool:

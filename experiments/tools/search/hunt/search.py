@@ -208,9 +208,8 @@ def _outcomes(
     batches = -(-effort.runs // (chunk if effort.orders == 0 else 1))
     jobs = min(effort.jobs or cores(), max(2, batches), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
-        return map_function(
-            try_seeds_on_ray, tasks, address=effort.address, files=user_files(target), deadline_s=deadline_s
-        )
+        files = user_files(target, target.swarm.folders)
+        return map_function(try_seeds_on_ray, tasks, address=effort.address, files=files, deadline_s=deadline_s)
     if jobs > 1:
         return in_pools(try_seeds, tasks, jobs)
     return _in_this_process(tasks)

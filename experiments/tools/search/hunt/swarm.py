@@ -99,7 +99,7 @@ class Swarm(NamedTuple):
     name: str
     spaces: tuple[SearchSpace, ...]
     notes: tuple[str, ...] = ()  # where the faults that are drawn differ from those of the file
-    folder: Path | None = None  # of the file
+    folders: tuple[Path, ...] = ()  # as in `Spec`
 
     @property
     def is_slow(self) -> bool:
@@ -130,7 +130,7 @@ def swarm_of(
     for name in selected(variant):
         if name not in known:
             raise BadRequest(f"--variant {name}: {path} has no such variant; {did_you_mean(name, known)}")
-    return _swarm(tree, path.parent, sets or {}, mutant, variant)._replace(folder=path.absolute().parent)
+    return _swarm(tree, path.parent, sets or {}, mutant, variant)._replace(folders=tree.folders)
 
 
 def swarm_of_mapping(document: Mapping[str, Any], *, mutant: str | None = None) -> Swarm:

@@ -54,6 +54,7 @@ class DesignFile:
         """
         self.path, self.sets = path, dict(sets)
         self._tree = read_extended(path)
+        self.folders = self._tree.folders
         self._plans: dict[str, list[Plan]] = {}
         if has_scenarios(with_overrides(self._tree, sets)):
             raise BadRequest(
