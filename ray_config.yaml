@@ -16,7 +16,7 @@
 # environment on the PATH of ~/.bashrc. Change a copy of this file as follows:
 # - Keep only cluster_name, auth_mode, file_mounts, the two rsync_ keys and the two lists of start commands.
 # - Add `provider: {type: local, head_ip: HEAD, worker_ips: [...]}`, and `auth` with ssh_user and ssh_private_key.
-# - As setup_commands, install the checkout unless `splitbrain doctor compiled virtual-time` passes.
+# - As setup_commands, install the checkout unless `splitbrain doctor virtual-time` passes.
 # - That provider has no node types, and hence no regions. Give each machine a ~/region.json such as
 #   {"region_eu-west-1": 1000}, and add --resources "$(cat ~/region.json)" to both `ray start` commands.
 # Then run `RAY_UP_enable_autoscaler_v2=0 ray up FILE`. Without that variable, some workers may never join.
@@ -88,12 +88,12 @@ initialization_commands:
   - command -v docker || (sudo apt-get update && sudo apt-get -o DPkg::Lock::Timeout=600 install --yes docker.io)
   - sudo usermod -aG docker $USER
 
-# The image has no C compiler, and pip succeeds without one. So `doctor` fails the setup if something is not compiled.
+# The image has no C compiler, and pip succeeds without one. So `doctor` fails the setup if the stepper is not compiled.
 # The GCC of the image's Ubuntu is too old for C23, so the compiler comes from conda-forge.
 setup_commands:
   - test -d ~/gcc || conda create --yes --quiet --prefix ~/gcc --channel conda-forge gcc=16 sysroot_linux-64=2.34
   - cd ~/splitbrain-checkout && PATH=$PATH:~/gcc/bin python -m pip install --quiet --editable . -c constraints.txt
-  - splitbrain doctor compiled virtual-time
+  - splitbrain doctor virtual-time
 
 head_start_ray_commands:
   - ray stop

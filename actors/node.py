@@ -45,9 +45,9 @@ class Node(Protocol):
     Built-in systems hold each message for all writes of its handler. In their subclasses, a message leaves early only
     if one of your functions causes first the send and then the write, and no earlier message of the handler is held.
 
-    With `cluster.strict_sends`, the default, these mistakes raise in the line that makes them: a receiver that is no
-    node's id or has no handler for the message; a `Reply` with an unknown error, or to a command that no client sent;
-    a message or an event that can't be encoded, and on Ray such a saved value; a timer's delay that is no number.
+    These mistakes raise in the line that makes them: a receiver that is no node's id or has no handler for the
+    message; a `Reply` with an unknown error, or to a command that no client sent; a message or an event that can't be
+    encoded, and on Ray such a saved value; a timer's delay that is no number.
     """
 
     @property

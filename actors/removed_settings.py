@@ -1,6 +1,6 @@
 """The settings that were removed, each with the value that it now always has.
 
-A file may still give that value, and stored plans may have either.
+Stored plans and files may have either value. In a user's file, they are unknown keys.
 """
 
 from functools import cache
@@ -64,7 +64,7 @@ def class_name(kind: type) -> str:
 
 
 @cache
-def removed_from(kind: type[msgspec.Struct]) -> dict[str, bool]:
+def _removed_from(kind: type[msgspec.Struct]) -> dict[str, bool]:
     """The removed settings of a class, except those whose names a user's subclass gives to its own fields."""
     removed: dict[str, bool] = {}
     for base in kind.__mro__:
@@ -87,5 +87,5 @@ def without_removed(value: Any, annotation: Any) -> Any:
 
 
 def _without_removed_fields(values: dict[str, Any], kind: Any) -> dict[str, Any]:
-    removed, types = removed_from(kind), field_types(kind)
+    removed, types = _removed_from(kind), field_types(kind)
     return {name: without_removed(value, types.get(name)) for name, value in values.items() if name not in removed}

@@ -26,15 +26,6 @@ class Feature(NamedTuple):
     needs_ray: bool = False  # `problems` omits those of Ray, which takes a second to start
 
 
-def _compiled() -> Iterator[str]:
-    """Only the stepper is compiled, so other platforms than its own lack nothing."""
-    from splitbrain.cluster.processes import stepper_build
-    from splitbrain.cluster.processes.program import why_no_stepper
-
-    if stepper_build.is_supported() and (reason := why_no_stepper()):
-        yield reason
-
-
 def _ray() -> Iterator[str]:
     """Start a private Ray, and stop it."""
     try:
@@ -127,7 +118,6 @@ def _server_version(kind: type[RealServer], settings: RealSettings) -> _Version:
 
 
 FEATURES = {
-    "compiled": Feature("the parts that are written in C", _compiled),
     "ray": Feature("--fabric ray, and servers in real time", _ray, _ray_version),
     "virtual-time": Feature("programs on a virtual clock", _virtual_time),
     "fixed-addresses": Feature("a seed repeats a program's memory addresses", _fixed_addresses),

@@ -16,6 +16,10 @@ Transport: TypeAlias = Literal["datagram", "tcp"]
 TCP_TIMEOUT_NS = 900 * SECOND  # about as long as Linux's 15 retries take
 
 
+ONLY_IN_PLANS = {"tcp_segments": True, "strict_sends": True}
+"""The fields that no file can set, with their values. The stored plan of an earlier release may have the other."""
+
+
 class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     """The cluster's regions, network and machines.
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 
 def load_users_package(name: str) -> None:
-    """Put the user's package of this name in place of our folder. Raises ImportError if there is none."""
+    """Put the user's package of this name in place of our folder. Raises ModuleNotFoundError if there is none."""
     ours = Path(__file__).with_name(name).resolve()
     elsewhere = [entry for entry in sys.path if Path(entry, name).resolve() != ours]
     for finder in sys.meta_path:
@@ -19,4 +19,4 @@ def load_users_package(name: str) -> None:
             if spec.loader is not None:
                 spec.loader.exec_module(module)
             return
-    raise ImportError(f"import `splitbrain.{name}` instead of `{name}`")
+    raise ModuleNotFoundError(f"No module named {name!r}", name=name)

@@ -86,7 +86,7 @@ class Window:
 
 
 class OpenWindow(Window):
-    """The window for `tcp_segments: false`: it limits the sender only after a loss, and never decays."""
+    """The window of a plan without `tcp_segments`: it limits the sender only after a loss, and never decays."""
 
     def on_write(self, now_ns: int, in_flight: int, *, rto_ns: int, is_waiting: bool) -> None:
         if self.threshold == inf and not is_waiting:

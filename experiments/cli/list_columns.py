@@ -27,8 +27,6 @@ ALIASES = {
     "on": "fabric",
     "result": "ok",
     "available": "availability",
-    "no_answers": NO_ANSWERS,
-    "no answers": NO_ANSWERS,
     "total outage": NO_ANSWERS,
     **SHORT_METRICS,
 }

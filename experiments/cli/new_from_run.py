@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.models.latency import Profile
+from splitbrain.cluster.settings import ONLY_IN_PLANS
 from splitbrain.cluster.user_class import Source, announcing, file_ending_in, text_in
 from splitbrain.experiments.define.plan import Plan, plain_text
 from splitbrain.experiments.define.plan.all_settings import for_rerun
@@ -23,7 +24,7 @@ from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.unfold import unfold
-from splitbrain.experiments.define.revision import REVISION, REVISION_KEY
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import Tree, tree_of
@@ -118,6 +119,7 @@ def _document(run: StoredRun, path: Path) -> dict[str, Any] | None:
     No file may be able to give the plan of another revision. Such a run then gets its file with today's defaults.
     """
     plan = to_run(for_rerun(run.plan))
+    plan = replace(plan, cluster=replace(plan.cluster, **ONLY_IN_PLANS))
     wanted = _key(plan)
     near = []
     for tree in _trees(run, plan, path):
@@ -141,7 +143,7 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
     kept = partial(file_ending_in, paths=needs_trust(run.path / PLAN))  # finds a file that only the run has kept
     folders = (*folders_named(plan, run.path / PLAN), Path.cwd(), path.parent, run.path.parent.parent, CATALOG)
     own = {"name": path.stem}
-    left_out = (*own, REVISION_KEY, *NOT_OF_ONE_RUN)
+    left_out = (*own, *NOT_OF_ONE_RUN)
     for folder in dict.fromkeys(folder.resolve() for folder in folders):
         with suppress(InvalidFile):
             written = read_extended(run.path / EXPERIMENT, folder=folder)

@@ -4,7 +4,7 @@ REVISION = 10
 """Raise it once in a release that changes runs, as a corrected default or model does."""
 
 FIRST_REVISION = 1  # of plans and findings that record none
-REVISION_KEY = "defaults"  # its key in plans and in experiment files
+REVISION_KEY = "defaults"  # its key in plans, and in the files that earlier releases stored
 
 WITH_REMOVED_VALUES = 8
 """The last revision whose defaults had a removed value. A later run or file that asked for one counts as of this."""

@@ -32,9 +32,9 @@ def write_packages(folder, has_init):
 
 
 @pytest.mark.parametrize("package", PACKAGES)
-def test_a_top_folder_of_the_checkout_names_the_right_import(package, tmp_path):
+def test_a_top_folder_of_the_checkout_is_no_package(package, tmp_path):
     done = python("-c", f"import splitbrain, {package}.anything", folder=tmp_path)
-    assert done.stderr.splitlines()[-1] == f"ImportError: import `splitbrain.{package}` instead of `{package}`"
+    assert done.stderr.splitlines()[-1] == f"ModuleNotFoundError: No module named '{package}'"
 
 
 @pytest.mark.parametrize("has_init", [True, False])

@@ -5,7 +5,6 @@ import pytest
 
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.timeline import bars
-from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.tools.search.counterexample.omissions import without
@@ -62,9 +61,3 @@ def test_all_readers_agree_with_the_run(seed):
 def test_a_step_after_another_is_drawn_each_time():
     file = document({"name": "first", "every": "100ms", "wait": "1ms"}, {"after": "first", **CHOICE})
     assert {fault for fault, *_ in faults(plan_of(file))} == set(LENGTHS)
-
-
-def test_a_file_may_still_say_that_it_is_drawn_each_time():
-    assert plan_of(document(NEMESIS | {"redraw": True})) == plan_of(document(NEMESIS))
-    with pytest.raises(InvalidFile, match="removed, and is always true"):
-        plan_of(document(NEMESIS | {"redraw": False}))

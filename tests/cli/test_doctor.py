@@ -97,12 +97,11 @@ def test_stepping_is_really_tried():
 
 
 def test_on_a_mac_each_remedy_is_shown_once(monkeypatch):
-    splitbrain("doctor", "compiled")  # the machine's description is cached, and must stay true
+    splitbrain("doctor", "virtual-time")  # the machine's description is cached, and must stay true
     monkeypatch.setattr(sys, "platform", "darwin")
     monkeypatch.setattr(platform, "system", lambda: "Darwin")
-    shown = " ".join(splitbrain("doctor", *list(FEATURES)[2:]).out.split())
+    shown = " ".join(splitbrain("doctor", *list(FEATURES)[1:]).out.split())
     assert " yes " not in shown
-    assert splitbrain("doctor", "compiled").code == 0, "nothing is compiled for a Mac"
     assert "virtual-time, fixed-addresses: that needs Linux on x86-64" in shown
     assert shown.count("run splitbrain in a Linux VM") == 1
 

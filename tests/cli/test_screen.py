@@ -25,7 +25,7 @@ LINES = (
     *("validate small.yaml --plan", "size cross-region-replication", "place --clients us-east-1,eu-west-1 --no-run"),
     *("sql", "sql 'SELECT * FROM verdicts'", "tag @last a-tag", "gc --keep 0", "rm @last --dry-run", "report @last"),
     "hunt small.yaml --runs 2 --jobs 1",
-    "doctor compiled valkey",
+    "doctor virtual-time valkey",
 )
 LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
 LONG += ("maelstrom", "doctor")

@@ -20,7 +20,7 @@ pytestmark = [
     skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
 ]
 
-FEATURES = ("compiled", "ray", "virtual-time", "fixed-addresses", "real-servers")
+FEATURES = ("ray", "virtual-time", "fixed-addresses", "real-servers")
 RAFT = """
 name: raft
 cluster: {nodes: 3}
@@ -87,7 +87,7 @@ def test_without_a_compiler(tmp_path, monkeypatch):
     monkeypatch.setenv("CC", str(tmp_path / "missing"))
     programs = venv(sys.executable, tmp_path / "venv", copy_of_checkout(tmp_path))
     problems = problems_of(Installation(programs, tmp_path), "env", f"CC={tmp_path}/missing")
-    assert list(problems) == ["compiled", "virtual-time", "fixed-addresses"]
+    assert list(problems) == ["virtual-time", "fixed-addresses"]
     assert all("GCC" in problem for problem in problems.values())
 
 

@@ -14,6 +14,8 @@ SUBCLASSES = ("subclass-raft", "subclass-dynamo")
 MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": pytest.mark.costly}
 WITHDRAWN = ("python planned('log-shipping-vs-postgres'",)
 """The beginnings of the steps that the changelog withdraws."""
+DELETED_METRIC = re.compile(r"(?<![\w-])unanswered(?![\w-])")
+"""The changelog also withdraws the facts that name this."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED
@@ -33,6 +35,7 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
     today = observed(input_of(scenario), tmp_path)
     lost = {step: set(facts) - today[step] for step, facts in scenario["facts"].items()}
     lost = {step: facts for step, facts in lost.items() if not step.startswith(WITHDRAWN)}
+    lost = {step: {fact for fact in facts if not DELETED_METRIC.search(fact)} for step, facts in lost.items()}
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

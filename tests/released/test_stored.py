@@ -192,7 +192,7 @@ def test_the_corrected_metrics_of_a_run_are_those_of_its_history(folder, tmp_pat
         values["end_ns"] *= 2
     ((answered, unanswered),) = duckdb.execute(COUNTS, values).fetchall()
     failed = unanswered + metrics.get("unsent", 0)
-    assert (metrics.get("failed", 0), metrics.get("unanswered", 0)) == (failed, failed)
+    assert metrics.get("failed", 0) == failed
     if answered + failed:
         assert metrics["longest_outage_ms"] <= min(longest_gap_ms, metrics["no_answers_ms"])
     if answered + failed and all(workload.is_open for workload in workloads_of(plan)):

@@ -1,4 +1,3 @@
-defaults: 2
 name: pinned
 cluster: {nodes: 3}
 workload: {register: {rate: 10/s}}

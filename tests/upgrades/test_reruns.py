@@ -116,7 +116,7 @@ def test_a_comparison_warns_of_different_revisions(store, revision):
 
 def passing_finding(folder, revision):
     header = Header(violation="linearizable", digest=OTHER_DIGEST, revision=revision)
-    write_finding(folder / "saved/small-0.yaml", header, yaml.safe_load(SMALL) | {"defaults": REVISION})
+    write_finding(folder / "saved/small-0.yaml", header, yaml.safe_load(SMALL))
     return folder / "saved/small-0.yaml"
 
 

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 
 from splitbrain.actors.removed_settings import ALWAYS
+from splitbrain.cluster.settings import ONLY_IN_PLANS
 from splitbrain.experiments.define.plan.parameters import flat_parameters_of
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.spec import InvalidFile
@@ -53,6 +54,8 @@ def _of_variant(cells: Iterable[Combination], plan: Plan) -> Iterator[Combinatio
 def _sets_removed(path: str, plan: Plan) -> bool:
     """Whether an override names a removed setting, and not a field of the user's that has the same name."""
     name = path.rpartition(".")[2]
+    if name in ONLY_IN_PLANS:
+        return path == f"cluster.{name}"
     return name in ALWAYS and not any(setting.endswith(f".{name}") for setting in flat_parameters_of(plan))
 
 

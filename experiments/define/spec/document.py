@@ -43,6 +43,14 @@ class Mark(NamedTuple):
     line: int
 
 
+class SourceFile(NamedTuple):
+    """A file that a tree was read from."""
+
+    path: Path
+    folder: Path  # where the files that it names are
+    revision: int  # of the emulator that has stored it; today's for a file of the user's
+
+
 @dataclass(slots=True)
 class Tree:
     """A value: a scalar, a list or a mapping of trees."""
@@ -56,7 +64,12 @@ class Tree:
     has_replaced: bool = field(default=False, compare=False)  # whether it is a null over a scenario or a workload
     is_stored: bool = field(default=False, compare=False)  # whether it is a scalar that an earlier release has stored
     as_typed: str = field(default="", compare=False)  # for a part of `[1,500ms]`: the text that YAML has split
-    folders: tuple[Path, ...] = field(default=(), compare=False)  # only `read_extended` sets it: see `Spec.folders`
+    sources: tuple[SourceFile, ...] = field(default=(), compare=False)  # of a whole file: it, and those that it extends
+
+    @property
+    def folders(self) -> tuple[Path, ...]:
+        """As `Spec.folders`."""
+        return tuple(source.folder for source in self.sources)
 
     @property
     def is_forgotten(self) -> bool:

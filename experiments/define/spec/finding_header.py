@@ -22,6 +22,7 @@ import msgspec
 
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.old_findings import old_fields, old_revision
+from splitbrain.experiments.define.spec.renamed_metric import LAST_REVISION_WITH_NAME, renamed_line
 from splitbrain.experiments.text.printable import one_line
 
 WIDTH = 110  # columns
@@ -113,9 +114,11 @@ def _header(fields: dict[str, str], explanation: tuple[str, ...], text: str) -> 
     start = end = 0
     if span := re.fullmatch(r"(\d{1,9})-(\d{1,9})", fields.get("story lines", "")):
         start, end = int(span[1]) - 1, int(span[2])
-    revision = re.fullmatch(r"\d{1,9}", fields.get("revision", ""))
+    written = re.fullmatch(r"\d{1,9}", fields.get("revision", ""))
+    revision = int(written[0]) if written else old_revision(text)
+    violation = fields.get("violation", "")
     return Header(
-        violation=fields.get("violation", ""),
+        violation=renamed_line(violation) if revision <= LAST_REVISION_WITH_NAME else violation,
         digest=fields.get("digest", ""),
         version=fields.get("written by", "an unknown splitbrain"),
         reason=fields.get("reason", ""),
@@ -124,9 +127,9 @@ def _header(fields: dict[str, str], explanation: tuple[str, ...], text: str) -> 
         story=explanation[start:end],
         notes=explanation[end:],
         hunted=fields.get("hunted", ""),
-        file_digest=fields.get("plan", "") if revision else "",  # without that field, its plan listed other settings
+        file_digest=fields.get("plan", "") if written else "",  # without that field, its plan listed other settings
         code_digest=fields.get("code", ""),
         programs=fields.get("programs", ""),
         hash_seed=fields["hash seed"] if fields.get("hash seed", "").isdecimal() else "",
-        revision=int(revision[0]) if revision else old_revision(text),
+        revision=revision,
     )

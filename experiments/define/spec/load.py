@@ -12,7 +12,6 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.define.revision import REVISION_KEY, too_new
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
@@ -110,9 +109,6 @@ def spec_of(
     """
     sets = {dotted_path(setting): text for setting, text in sets.items()}
     written, tree = tree, with_overrides(tree, sets | dict(sweep[0]))
-    number = tree.value.get(REVISION_KEY) if isinstance(tree.value, dict) else None
-    if number is not None and (message := too_new(number.value)):
-        raise InvalidFile([tree.problem((REVISION_KEY,), message)])
     try:
         grid = grid_of(written, sets, chosen, fabric, sweep=sweep)
         points, trees = _valid_points(tree, grid, path.parent, sets=sets, fabric=fabric)
@@ -135,7 +131,7 @@ def spec_of(
     return Spec(
         path=path,
         points=tuple(narrowed),
-        folders=written.folders,
+        folders=tree.folders,
         warnings=tuple(warnings),
         idle=idle,
         merges=merges,
@@ -383,12 +379,14 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         folder: where the files that it names are, if it is a copy from there.
     """
     folder = folder or path.parent
-    tree = resolve_paths(read_experiment(path), folder)
+    written = read_experiment(path)
+    own = written.sources[0]._replace(folder=folder.resolve())
+    tree = resolve_paths(written, folder)
     tree = expanded(tree, is_override=overrides.EXTENDS in tree.keys)
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
     if extends is None:
-        return replace(with_client_dirs(tree, folder), folders=(folder.resolve(),))
+        return replace(with_client_dirs(tree, folder), sources=(own,))
     chain = (*above, path.resolve())
     if not isinstance(extends.value, str):
         raise InvalidFile([tree.problem(("extends",), "write the file that this one builds on: extends: other.yaml")])
@@ -402,7 +400,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
     base_tree = read_extended(base, chain)
     inherited = overrides.without(base_tree, ("description",))  # it may state results, which this file may refute
     tree = overrides.merged(inherited, overrides.without(tree, ("extends",)))
-    return replace(with_client_dirs(tree, folder), folders=(folder.resolve(), *base_tree.folders))
+    return replace(with_client_dirs(tree, folder), sources=(own, *base_tree.sources))
 
 
 def source_of(path: Path) -> bytes:

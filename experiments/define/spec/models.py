@@ -14,8 +14,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
-from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION
+from splitbrain.cluster.settings import ONLY_IN_PLANS, ClusterSettings
 from splitbrain.experiments.define.spec.fields import (
     Bandwidth,
     CapacityFile,
@@ -146,8 +145,9 @@ CLUSTER_OTHERWISE = (
     "capacity",
     "bandwidth_bits_s",
     "density",
+    *ONLY_IN_PLANS,
 )
-"""Fields of `ClusterSettings` that `ClusterFile` writes differently. All other fields are used directly as keys."""
+"""Fields of `ClusterSettings` that `ClusterFile` writes differently or lacks. All others are used directly as keys."""
 
 
 @cache
@@ -372,12 +372,6 @@ class ExperimentFile(FileModel):
     )
     size: SizeFile | None = key(
         default=None, description="the resources needed, as formulas that `splitbrain size` prints"
-    )
-    defaults: int = key(
-        default=REVISION,
-        ge=FIRST_REVISION,
-        le=REVISION,
-        description="the revision of the emulator for which the file was written; leave it out",
     )
     safe_with_any_timing: bool | None = key(
         default=None,

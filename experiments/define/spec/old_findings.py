@@ -54,13 +54,13 @@ def old_revision(text: str) -> int:
 
 
 def _has_removed_values(text: str) -> bool:
-    from splitbrain.experiments.define.spec.removed_values import without_removed_values  # lazy: few findings need it
+    from splitbrain.experiments.define.spec.removed_values import has_removed_values  # lazy: few findings need it
 
     try:
         tree = parse(text, "")
     except InvalidFile:  # reported when the finding is run
         return False
-    return without_removed_values(tree, Path()) != tree
+    return has_removed_values(tree, Path())
 
 
 def _unwrapped(comments: str) -> str:

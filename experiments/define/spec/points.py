@@ -6,6 +6,7 @@ The values of the command line apply after a variant's own, and before those of 
 import math
 import re
 from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
 from functools import reduce
 from itertools import product, starmap
 from pathlib import Path
@@ -22,7 +23,7 @@ BUILT_IN = {name: Path(__file__).with_name("scenarios") / f"{name}.yaml" for nam
 """The files of scenarios that have a name."""
 COMMON = BUILT_IN["common"]
 FOLDED = ("variants", "scenarios", "matrix")  # the keys that expand one file into several
-FIXED = ("name", *FOLDED, "extends", "repeat", "seed", "expect", "claim", "size", "defaults")
+FIXED = ("name", *FOLDED, "extends", "repeat", "seed", "expect", "claim", "size")
 """Keys that apply to the whole file; no variant may change them."""
 TO_CHANGE_ONE = "to change one anyway, write variants.NAME."
 SET_BY_MATRIX = "the matrix sets it again; change the matrix, or leave it out with matrix=null"
@@ -65,8 +66,9 @@ def has_scenarios(tree: Tree) -> bool:
 
 def with_overrides(tree: Tree, sets: Mapping[str, str]) -> Tree:
     """A file's tree with values of `--set` in its base: dotted path -> value as the file would write it."""
-    tree = expanded(tree)  # a mapping from Python comes from no file
-    return reduce(overrides.merged, starmap(overrides.assigned, sets.items()), tree)
+    base = expanded(tree)  # a mapping from Python comes from no file
+    changed = reduce(overrides.merged, starmap(overrides.assigned, sets.items()), base)
+    return replace(changed, sources=tree.sources)
 
 
 def combinations(tree: Tree, sets: Mapping[str, str] | None = None, chosen: Selection = None) -> Iterator[Combination]:

@@ -7,7 +7,6 @@ from collections.abc import Callable, Iterator
 from functools import cache, partial
 from typing import Annotated, Any
 
-from splitbrain.actors.removed_settings import removed_from
 from splitbrain.actors.settings import Unit
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import MINORITY, Limit, Step
@@ -228,7 +227,6 @@ def step_model() -> type[FileModel]:
     for block, description in blocks.items():
         fields[block] = (steps, key(default=None, min_length=1, max_length=MAX_STEPS, description=description))
     model: type[FileModel] = create_model("Step", STEP_KEYS | fields)
-    model.removed = removed_from(Step)
     return model
 
 

@@ -1,7 +1,7 @@
 """Reads the experiment files that splitbrain stored: findings, plays, and the copies that runs and sweeps keep.
 
-They stay valid despite removed settings, blank keys, restarts with an end and counts that are compared with shares.
-They run with today's emulator.
+They stay valid despite removed keys, a renamed metric, blank keys, restarts with an end and counts that are compared
+with shares. They run with today's emulator.
 """
 
 import os
@@ -14,13 +14,14 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.chaos.schedule import MINORITY
-from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, REVISION_KEY, WITH_REMOVED_VALUES
+from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, REVISION_KEY, WITH_REMOVED_VALUES, too_new
 from splitbrain.experiments.define.spec import overrides
-from splitbrain.experiments.define.spec.document import Mark, Tree, parse, text_of, tree_of
+from splitbrain.experiments.define.spec.document import Mark, SourceFile, Tree, parse, text_of, tree_of
 from splitbrain.experiments.define.spec.finding_header import has_fields, header_of
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
-from splitbrain.experiments.define.spec.problem import Problem
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.relative_paths import locate, map_paths
+from splitbrain.experiments.define.spec.renamed_metric import LAST_REVISION_WITH_NAME, renamed_file
 from splitbrain.experiments.define.spec.warning_table import Warn
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -35,33 +36,45 @@ class _Plan(msgspec.Struct):
 
 
 def read_experiment(path: Path) -> Tree:
-    """A file's tree. A stored file loses its removed values, and names its revision unless that is today's.
-
-    Raises: InvalidFile.
-    """
+    """A file's tree, with its revision in `sources`. A stored file is upgraded. Raises InvalidFile."""
     text = text_of(path)
     tree = parse(text, str(path))
     if has_fields(text):
         tree = map_paths(tree, partial(locate, finding=path))
-    if (revision := _stored_revision(path, text)) is None:
-        return tree
-    from splitbrain.experiments.define.spec.removed_values import without_removed_values  # lazy: for stored files
+    revision = _stored_revision(path, text)
+    if message := too_new(revision):
+        raise InvalidFile([Problem(str(path), 0, "", message)])
+    if revision is None:
+        revision = REVISION
+    else:
+        is_finding = header_of(text) is not None or is_old_finding(text)
+        tree, revision = _upgraded(tree, path, revision, is_finding=is_finding)
+    return replace(tree, sources=(SourceFile(path, path.parent, revision),))
+
+
+def _upgraded(tree: Tree, path: Path, revision: int, *, is_finding: bool) -> tuple[Tree, int]:
+    """A stored file in today's form, and the revision that it counts as."""
+    from splitbrain.experiments.define.spec.removed_values import (  # lazy: for stored files
+        has_removed_values,
+        without_removed_keys,
+    )
     from splitbrain.experiments.define.spec.restart_ends import without_restart_ends  # lazy: as above
 
-    if (valid := without_removed_values(tree, path.parent)) != tree:
-        tree, revision = valid, min(revision, WITH_REMOVED_VALUES)
+    if has_removed_values(tree, path.parent):
+        revision = min(revision, WITH_REMOVED_VALUES)
+    is_sweep = SWEEP_FILE.fullmatch(path.name) is not None  # its copy does not tell its revision
+    tree = without_removed_keys(tree, path.parent)
+    if revision <= LAST_REVISION_WITH_NAME or is_sweep:
+        tree = renamed_file(tree)
     document = tree.plain()
     if (rewritten := without_restart_ends(document)) != document:
         tree = tree_of(rewritten, str(path))
-    if revision < REVISION or SWEEP_FILE.fullmatch(path.name):  # a sweep's copy does not tell its revision
+    if revision < REVISION or is_sweep:
         tree = as_stored(tree)
-    if revision == REVISION:
-        return tree
-    whole_file = Mark(str(path), 0)
-    is_finding = header_of(text) is not None or is_old_finding(text)
     if is_finding and revision <= LIMITS_ALL_STEPS and "chaos" in tree.keys and LIMIT_KEY not in tree.keys:
+        whole_file = Mark(str(path), 0)
         tree = overrides.merged(tree, overrides.at_path(LIMIT_KEY, Tree(whole_file, MINORITY), whole_file))
-    return overrides.merged(tree, overrides.at_path(REVISION_KEY, Tree(whole_file, revision), whole_file))
+    return tree, revision
 
 
 def as_stored(tree: Tree) -> Tree:
@@ -74,17 +87,15 @@ def as_stored(tree: Tree) -> Tree:
 
 
 def revision_warnings(tree: Tree) -> list[Problem]:
-    """One warning if a valid file is for an earlier revision."""
-    if REVISION_KEY not in tree.keys or (revision := tree.plain()[REVISION_KEY]) == REVISION:
-        return []
-    message = (
-        f"the file is for revision {revision} of the emulator, but runs with {REVISION}, "
-        "so its results may differ as the changelog says"
-    )
-    file, line = tree.mark_of((REVISION_KEY,))
-    if not line:  # a stored file's revision stands on no line that the user should delete
-        return [Problem(file, 0, "", message, Warn.OTHER_RUN.label)]
-    return [Problem(file, line, REVISION_KEY, f"{message}. Check them, and delete this key", Warn.OTHER_RUN.label)]
+    """One warning if an earlier revision has stored the file, or one that it extends."""
+    for path, _, revision in tree.sources:
+        if revision != REVISION:
+            message = (
+                f"the file is for revision {revision} of the emulator, but runs with {REVISION}, "
+                "so its results may differ as the changelog says"
+            )
+            return [Problem(str(path), 0, "", message, Warn.OTHER_RUN.label)]
+    return []
 
 
 def _stored_revision(path: Path, text: str) -> int | None:

@@ -68,7 +68,7 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
     yield from Warn.AMBIGUOUS_ROLE.of(ambiguous_roles(file))
     for line in why_left_out((fault for fault in schedule_of(file).left_out if ON in fault), ""):
         yield Warn.IDLE_STEP.at(("chaos",), line)
-    for name in ("tcp_timeout", "tcp_segments", "tcp_reconnect_every"):
+    for name in ("tcp_timeout", "tcp_reconnect_every"):
         if name in file.cluster.model_fields_set and getattr(file.cluster, "transport", None) != "tcp":
             yield Warn.IDLE_SETTING.at(("cluster", name), "this has no effect without `transport: tcp`")
     yield from Warn.ROUND_TRIPS.of(_odd_round_trips(file))

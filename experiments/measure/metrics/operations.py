@@ -170,7 +170,6 @@ OPERATIONS = (
         labels=BY,
     ),
     Metric("latency_max_ms", "ms", f"highest {LATENCY}", _latency_ms(1000), "lower", 0.2, labels=IN_PHASES),
-    Metric("unanswered", "count", "the same as `failed`", failed, "lower", 0.1, labels=BY),
     Metric(
         "ok_fraction",
         "share",

@@ -11,7 +11,7 @@ from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.text.lists import joined
 from splitbrain.experiments.text.plurals import counted
 
-SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "failed", "unanswered")
+SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "failed")
 """Metrics in which a shortage of clients looks like an unresponsive cluster."""
 NAMED = 3  # the metrics that a line names, of too many
 RECOVERY_NOTE = "recovery counts the wait for a silent server"
@@ -35,21 +35,21 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
                 f"{counted(round(unsent), 'operation')} {'was' if unsent == 1 else 'were'} never sent, "
                 "as all clients were busy: with more `clients` they might have been answered"
             )
-        unanswered = metrics.get(f"unanswered{metric.labels}")
-        if metric.name.startswith("latency_") and unanswered and not metric.of_answers and len(line.references) == 1:
+        failed = metrics.get(f"failed{metric.labels}")
+        if metric.name.startswith("latency_") and failed and not metric.of_answers and len(line.references) == 1:
             or_unsent = ", or found no free client" if unsent else ""
-            left_out = counted(round(unanswered), "operation")
+            left_out = counted(round(failed), "operation")
             yield f"this leaves out {left_out} that got no response or an error{or_unsent}"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
     """A note on the operations that the latencies of a run leave out; empty if there are none."""
-    unanswered = metrics.get("unanswered")
-    if not unanswered:
+    failed = metrics.get("failed")
+    if not failed:
         return ""
     unsent = metrics.get("unsent") or 0
     total = metrics.get("operations") or 0
-    note = f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations"
+    note = f"latencies leave out {failed:,.0f} of {total:,.0f} operations"
     if effects and effects.errors is not None:
         errors = effects.errors
         no_answer = "got no response"
@@ -59,7 +59,7 @@ def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = 
     if not errors and not unsent:
         return f"{note}, which {no_answer}"
     clauses = [f"{count:,} ended with {_error_words(error)}" for error, count in errors.items()]
-    without_reply = unanswered - unsent - sum(errors.values())
+    without_reply = failed - unsent - sum(errors.values())
     if without_reply > 0:
         clauses.append(f"{without_reply:,.0f} {no_answer}")
     if unsent:

@@ -273,9 +273,10 @@ def read_run(path: Path) -> StoredRun:
         plan, origin, summary = _decode_description(path, description)
         plan = to_read(plan, path)
         if not is_plan_current(plan, description.plan):
-            from splitbrain.experiments.results.upgrade.plan import upgraded_plan  # lazy: few runs need it
+            from splitbrain.experiments.results.upgrade.plan import upgraded_plan, with_lines_of  # lazy: for few runs
 
             plan = upgraded_plan(plan, description.plan)
+            summary = summary and with_lines_of(plan, summary)
     except OSError as error:
         raise StoreError(f"{path} is not a run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:

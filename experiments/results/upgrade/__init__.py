@@ -2,7 +2,7 @@
 
 Only the functions that read a run import this package. Each file lists what the older formats of one part lack:
 
-plan.py       drops removed settings, and adds those of `absent_settings.py`
+plan.py       drops removed settings, adds those of `absent_settings.py`, and renames a metric
 summary.py    completes the summary, when that is first used
 recording.py  completes the faults and the facts that checkers read
 classes.py    describes the user's classes if `classes.json` is missing
@@ -24,11 +24,12 @@ if TYPE_CHECKING:
 
 REMOVED_KEY = re.compile(f'"({"|".join(ALWAYS)})":'.encode())
 NO_ROUTING = b'"routing": null'
+OLD_METRIC = b"unanswered"
 
 
 def is_plan_current(plan: Plan, data: bytes) -> bool:
     """Whether a plan that was decoded from `data` needs no upgrade."""
-    return plan.revision == REVISION and not REMOVED_KEY.search(data) and NO_ROUTING not in data
+    return plan.revision == REVISION and not (REMOVED_KEY.search(data) or NO_ROUTING in data or OLD_METRIC in data)
 
 
 def is_summary_current(summary: Summary) -> bool:

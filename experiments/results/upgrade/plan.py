@@ -1,4 +1,7 @@
-"""Upgrades a stored plan: removed settings go, and one that it lacks gets the value that its run had."""
+"""Upgrades a stored plan: removed settings go, and one that it lacks gets the value that its run had.
+
+The lines that name a renamed metric get its new name, also in the run's summary.
+"""
 
 from typing import Any
 
@@ -11,6 +14,8 @@ from splitbrain.actors.settings import Settings
 from splitbrain.experiments.define.plan.all_settings import lacks_routing, with_changed_settings
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
+from splitbrain.experiments.define.spec.renamed_metric import OLD_NAME, renamed_line
+from splitbrain.experiments.results.store.summary import Summary
 from splitbrain.experiments.results.upgrade.absent_settings import IF_ABSENT
 from splitbrain.experiments.text.decoding import decode_json
 
@@ -31,7 +36,28 @@ def upgraded_plan(plan: Plan, data: bytes) -> Plan:
 
     plan = with_changed_settings(plan, upgraded)
     cluster = msgspec.convert(_filled(decode_json(data, dict)["cluster"], plan.cluster), type(plan.cluster))
-    return replace(plan, cluster=cluster, revision=revision)
+    return _with_renamed_lines(replace(plan, cluster=cluster, revision=revision))
+
+
+def _with_renamed_lines(plan: Plan) -> Plan:
+    if OLD_NAME in plan.metrics:  # it is the user's own
+        return plan
+    return replace(
+        plan,
+        expect=tuple(map(renamed_line, plan.expect)),
+        group_expect=tuple(map(renamed_line, plan.group_expect)),
+        claims=tuple(
+            replace(claim, metric=renamed_line(claim.metric), shown_by=renamed_line(claim.shown_by))
+            for claim in plan.claims
+        ),
+    )
+
+
+def with_lines_of(plan: Plan, summary: Summary) -> Summary:
+    """A stored summary whose expectations have the same texts as those of its upgraded plan."""
+    if OLD_NAME in plan.metrics:
+        return summary
+    return replace(summary, expect=tuple(replace(line, text=renamed_line(line.text)) for line in summary.expect))
 
 
 def _had_removed_value(stored: Any, kept: Any) -> bool:

@@ -12,7 +12,6 @@ from typing import Any, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.document import text_of
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
@@ -30,7 +29,7 @@ from splitbrain.experiments.views.exporters.files import writing
 
 Document = dict[str, Any]
 
-OF_ONE_RUN = ("name", "description", "seed", "repeat", "duration", "warm_up", "chaos", "hunt", "claim", REVISION_KEY)
+OF_ONE_RUN = ("name", "description", "seed", "repeat", "duration", "warm_up", "chaos", "hunt", "claim")
 """The keys of a hunted file that a counterexample does not follow."""
 CRITERIA = ("check", "expect")
 """It loses the entries that the hunted file loses, but gains none: a shrunk run may be too short for them."""
@@ -72,8 +71,8 @@ class Saved(NamedTuple):
             except ValueError as error:
                 line = text.count("\n", 0, text.rfind("# hunted:")) + 1
                 raise InvalidFile([Problem(str(path), line, "", f"{error}; delete this line")]) from None
-            hunted = replace(hunted, design=made_absolute(_without(hunted.design, [REVISION_KEY]), folder))
-        return cls(path, header, made_absolute(_without(document, [REVISION_KEY]), folder), hunted)
+            hunted = replace(hunted, design=made_absolute(hunted.design, folder))
+        return cls(path, header, made_absolute(document, folder), hunted)
 
     def write(self, project: Sequence[Path]) -> None:
         """Write it, with relative paths for the files inside these folders. Raises BadRequest."""

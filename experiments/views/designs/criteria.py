@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.designs.best import favours_fewer_answers, w
 from splitbrain.experiments.compare.designs.columns import metric_column
 from splitbrain.experiments.compare.designs.rows import BASELINE_OUTCOME, DesignRow, runs_in
 from splitbrain.experiments.compare.designs.table import DesignTable
-from splitbrain.experiments.compare.designs.values import NO_ANSWERS, DesignColumn
+from splitbrain.experiments.compare.designs.values import DesignColumn
 from splitbrain.experiments.compare.metrics.rows import metric_names
 from splitbrain.experiments.compare.sides.settings import LACKING
 from splitbrain.experiments.compare.sides.setups import setup_of_design
@@ -38,7 +38,6 @@ ALIASES = {
     "available": ANSWERED,
     "p50": P50,
     "p99": P99,
-    "no_answers": NO_ANSWERS,
     "created": "when",
     "created_ns": "when",
     "started": "when",
@@ -48,7 +47,6 @@ ALIASES = {
 """Names that work whatever the titles are. Most are those of the command `list`."""
 
 TITLE_SYNONYMS = {
-    "no answers": "total outage",
     "slowest answer": "max latency",
     "time served": "availability",
     "usual latency": "latency without faults",

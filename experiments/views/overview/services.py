@@ -9,7 +9,7 @@ QUEUE, CALLS = "queue_p99_ms", "calls_made"
 _OUTCOMES = ("operations", "ok", "failed")
 _LATENCIES = ("latency_p50_ms", "latency_p99_ms")
 SERVICE_METRICS = (*_OUTCOMES, *_LATENCIES, QUEUE, "in_flight_max", "retries", CALLS)
-CALLER_METRICS = ("operations", "throughput_ops_s", "unanswered", *_LATENCIES)
+CALLER_METRICS = ("operations", "throughput_ops_s", "failed", *_LATENCIES)
 
 
 def shown_services(plan: Plan) -> list[str]:

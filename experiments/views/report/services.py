@@ -109,6 +109,6 @@ def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str
         return metrics.get(metric + edge.label)
 
     name, metric = ("max", "latency_max_ms") if of("latency_p99_ms") is None else ("p99", "latency_p99_ms")
-    throughput, unanswered = precise_value("throughput_ops_s", of("throughput_ops_s")), of("unanswered")
-    errors = f"{number_text(unanswered, PRECISE)} unanswered" if unanswered else ""
+    throughput, failed = precise_value("throughput_ops_s", of("throughput_ops_s")), of("failed")
+    errors = f"{number_text(failed, PRECISE)} failed" if failed else ""
     return throughput, f"{name} {precise_value(metric, of(metric))}", errors

@@ -1,10 +1,12 @@
 """A bad receiver, reply, value, delay or handler is the user's error, in the line that made it."""
 
+import json
 from pathlib import Path
 
 import pytest
 
 import splitbrain
+from splitbrain.experiments.define.plan.plan import encode
 from splitbrain.experiments.define.spec.problem import InvalidFile
 
 pytestmark = pytest.mark.costly
@@ -166,8 +168,14 @@ def test_a_value_of_the_wrong_shape_gets_a_verdict(tmp_path, workload, check, va
     ],
 )
 @pytest.mark.filterwarnings("ignore:coroutine")
-def test_without_strict_sends_nothing_is_checked(tmp_path, statement, handler):
-    assert run(tmp_path, statement, handler, cluster={"nodes": 1, "strict_sends": False}).ok
+def test_a_stored_plan_without_strict_sends_checks_nothing(tmp_path, statement, handler):
+    (valid,) = run(tmp_path, "pass").runs
+    plan = json.loads(encode(valid.stored.plan))
+    plan["cluster"]["strict_sends"] = False
+    plan["system"]["name"] = f"{tmp_path}/lax.py:Store"
+    (tmp_path / "lax.py").write_text(STORE.format(statement=statement, handler=handler))
+    (tmp_path / "lax.json").write_text(json.dumps(plan))
+    assert splitbrain.run(tmp_path / "lax.json", store=tmp_path / "runs").ok
 
 
 @pytest.mark.parametrize("value", ["2**70", "(1, 2**70)"])

@@ -156,13 +156,13 @@ class TestFigures:
 
 def test_no_interval_promises_less_than_nothing() -> None:
     """Differences from 3.6 to 0 have an interval that ends below zero, where no count can be."""
-    (row,) = compared("unanswered", [3, 4, 3, 5, 3, 4, 3, 4], [0] * 8).shown
+    (row,) = compared("failed", [3, 4, 3, 5, 3, 4, 3, 4], [0] * 8).shown
     assert (told.change(row), told.interval(row)) == ("-100.0%", "-100.0% to -82.8%")
 
 
 def test_a_change_from_almost_nothing_is_given_in_the_metrics_unit() -> None:
     """The baseline's mean may be 0, so the ratio has no upper bound."""
-    (row,) = compared("unanswered", [0, 0, 1, 0, 0], [3, 4, 5, 5, 4]).shown
+    (row,) = compared("failed", [0, 0, 1, 0, 0], [3, 4, 5, 5, 4]).shown
     assert (row.low, told.change(row), told.interval(row)) == (None, "+4", "+3.12 to +4.88")
 
 

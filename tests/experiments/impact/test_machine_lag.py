@@ -58,7 +58,7 @@ def test_the_same_stalls_are_a_harm_only_if_no_host_reports_them(stalled, seed, 
     assert not own.summary.impact.machine_late
     assert (harms(late), late.summary.impact.outages) == (set(), ())
     assert lag_line(late).startswith("The machine was overloaded")
-    unanswered = late.summary.metrics["unanswered"]
+    unanswered = late.summary.metrics["failed"]
     assert sum(time.failed for time in late.summary.impact.machine_late) == unanswered
     with_failures = [cell for row in table(late).rows for cell in row.cells if unserved(cell)]
     assert sum(map(unserved, with_failures)) == unanswered
@@ -123,7 +123,7 @@ def test_each_step_keeps_the_count_of_its_own_failures_by_lag(tmp_path):
     counts = list(map(unserved, of_steps))
     during_first, after_first, during_second = counts
     assert min(during_first + after_first, during_second) > 50
-    assert sum(counts) == run.summary.metrics["unanswered"]
+    assert sum(counts) == run.summary.metrics["failed"]
 
 
 def test_a_slowdown_that_recurs_without_lag_is_a_harm(tmp_path):

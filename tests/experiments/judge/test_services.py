@@ -107,7 +107,7 @@ def test_a_call_ends_with_the_server_that_made_it():
     )
     measured, (lost, _) = measure(run), by_service(run)["db"].history
     assert (lost.outcome, lost.error, lost.ended_ns) == ("info", "caller-crashed", 3 * MS)
-    assert [measured[f"{name}[service=db]"] for name in ("operations", "unanswered", "in_flight_max")] == [2, 1, 1]
+    assert [measured[f"{name}[service=db]"] for name in ("operations", "failed", "in_flight_max")] == [2, 1, 1]
 
 
 def test_a_workload_and_a_service_of_one_name_have_figures_of_their_own():

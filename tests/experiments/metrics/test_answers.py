@@ -56,7 +56,7 @@ def test_the_stored_tables_follow_the_same_rule(tmp_path, monkeypatch, held):
     assert query(tmp_path, history).rows == [(True, False)]
     assert query(tmp_path, "SELECT max(availability) FROM seconds WHERE second >= 2").rows == [(0,)]
     assert run.metrics["availability"] == 0
-    assert run.stored.summary.effects.faults[0].operations >= run.metrics["unanswered"]
+    assert run.stored.summary.effects.faults[0].operations >= run.metrics["failed"]
 
 
 @pytest.mark.parametrize("coordinator", ["two-phase-commit", "saga"])

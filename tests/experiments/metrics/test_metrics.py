@@ -65,11 +65,10 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
     assert found[f"throughput_ops_s{label}"] == pytest.approx(came / seconds)
     lost = [one for one in unsent if one.intended_ns >= WARM_UP_MS * MS]
     lost = [one for one in lost if "region=" not in label or TOPOLOGY.regions[one.node] in label]
-    its_lost = found[f"unanswered{label}"] - sum(not answered(one) for one in mine)
-    assert found[f"failed{label}"] == found[f"unanswered{label}"]
+    its_lost = found[f"failed{label}"] - sum(not answered(one) for one in mine)
     if "op=" in label:  # the functions share them
         other = label.replace("read", "WRITE").replace("write", "read").lower()
-        others_lost = (found.get(f"unanswered{other}") or 0) - sum(not answered(one) for one in counted(history, other))
+        others_lost = (found.get(f"failed{other}") or 0) - sum(not answered(one) for one in counted(history, other))
         assert its_lost + others_lost == sum(any(one.node == each.node for one in history) for each in lost)
     else:
         assert its_lost == len(lost)

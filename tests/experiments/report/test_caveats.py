@@ -13,7 +13,7 @@ from splitbrain.experiments.results.store.summary import Effects
 from splitbrain.experiments.views.report import changes
 from splitbrain.experiments.views.report.markup import join
 
-METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0}
+METRICS = {"operations": 581.0, "unsent": 1490.0, "failed": 1537.0}
 
 
 @pytest.mark.parametrize(
@@ -35,7 +35,7 @@ def test_an_expectation_says_what_its_figure_leaves_out(line: str, says: list[st
     found = list(caveats(line, METRICS))
     assert len(found) == len(says)
     assert all(one.startswith(start) for one, start in zip(found, says, strict=True))
-    assert list(caveats(line, {"operations": 581.0, "unsent": 0.0, "unanswered": 0.0})) == []
+    assert list(caveats(line, {"operations": 581.0, "unsent": 0.0, "failed": 0.0})) == []
 
 
 def test_latencies_say_how_many_operations_had_none() -> None:

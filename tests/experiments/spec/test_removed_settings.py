@@ -1,4 +1,4 @@
-"""A file may give a removed setting its fixed value. Only what splitbrain stored may have the other."""
+"""A removed setting is an unknown key. Only what splitbrain stored may have it."""
 
 import json
 from importlib import import_module
@@ -12,9 +12,10 @@ from splitbrain.actors.removed_settings import ALWAYS, REMOVED, class_name, with
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import Step
+from splitbrain.cluster.settings import ONLY_IN_PLANS
 from splitbrain.experiments.define.plan.plan import decode, encode
 from splitbrain.experiments.define.plan.unfold import unfold
-from splitbrain.experiments.define.revision import WITH_REMOVED_VALUES
+from splitbrain.experiments.define.revision import REVISION, WITH_REMOVED_VALUES
 from splitbrain.experiments.define.spec import InvalidFile, load_spec
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of, header_of
@@ -66,16 +67,16 @@ def with_poll_first(value):
 
 
 @pytest.mark.parametrize("owner", REMOVED)
-def test_a_class_takes_only_the_fixed_value_of_its_removed_settings(owner):
+def test_a_class_takes_none_of_its_removed_settings(owner):
     kind = class_named(owner)
     assert class_name(kind) == owner
     for name, always in REMOVED[owner].items():
         assert name not in kind.__struct_fields__
         assert ALWAYS[name] is always
-        for value, errors in ((always, 0), (not always, 1), ("yes", 1)):
+        for value in (True, False):
             mistakes = []
             (step_model() if kind is Step else settings_model(kind)).read({name: value}, (), mistakes)
-            assert sum(mistake.path == (name,) for mistake in mistakes) == errors
+            assert sum(mistake.path == (name,) for mistake in mistakes) == 1
 
 
 @pytest.mark.parametrize("owner", IF_ABSENT)
@@ -85,20 +86,33 @@ def test_the_values_of_absent_settings_are_listed_under_the_class_that_declares_
     assert IF_ABSENT[owner].keys() <= kind.__annotations__.keys()
 
 
-@pytest.mark.parametrize("keys", with_poll_first(True))
-def test_the_fixed_value_changes_nothing(keys, tmp_path):
-    spec = load(tmp_path, keys)
-    assert spec.warnings == ()
-    assert plans_of(spec)[0].system == plans_of(load(tmp_path, {}))[0].system
-
-
-@pytest.mark.parametrize("keys", with_poll_first(False))
-def test_the_other_value_is_an_error_except_in_a_stored_file(keys, tmp_path):
-    with pytest.raises(InvalidFile, match="this setting was removed, and is always true; delete it"):
+@pytest.mark.parametrize(
+    ("keys", "name"),
+    [
+        *((keys, "poll_first") for value in (True, False) for keys in with_poll_first(value)),
+        *(({"cluster": {"nodes": 3, name: value}}, name) for name in ONLY_IN_PLANS for value in (True, False)),
+        ({"variants": {"one": {"cluster.tcp_segments": False}}}, "tcp_segments"),
+        ({"variants": {"one": {"system.dynamo": {"$replace": {"poll_first": True}}}}}, "poll_first"),
+        ({"defaults": REVISION}, "defaults"),
+    ],
+)
+def test_a_removed_key_is_unknown_except_in_a_stored_file(keys, name, tmp_path):
+    with pytest.raises(InvalidFile, match=f"unknown key '{name}'"):
         load(tmp_path, keys)
-    spec = load(tmp_path, keys, FINDING)
-    assert [warning.name for warning in spec.warnings] == ["other-run"]
-    assert plans_of(spec)[0].system == plans_of(load(tmp_path, {}))[0].system
+    (stored,), (plain,) = plans_of(load(tmp_path, keys, FINDING)), plans_of(load(tmp_path, {}))
+    assert (stored.system, stored.cluster) == (plain.system, plain.cluster)
+
+
+@pytest.mark.parametrize(("value", "warnings"), [(True, []), (False, ["other-run"])])
+def test_only_the_other_value_in_a_stored_file_gets_a_warning(value, warnings, tmp_path):
+    for keys in with_poll_first(value):
+        assert [warning.name for warning in load(tmp_path, keys, FINDING).warnings] == warnings
+
+
+@pytest.mark.parametrize("name", ONLY_IN_PLANS)
+def test_a_field_that_only_plans_set_has_its_default_in_files(name, tmp_path):
+    (plan,) = plans_of(load(tmp_path, {}))
+    assert getattr(plan.cluster, name) is ONLY_IN_PLANS[name]
 
 
 def test_only_a_stored_file_may_have_no_routing(tmp_path):

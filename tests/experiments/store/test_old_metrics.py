@@ -91,7 +91,7 @@ def test_a_condition_has_the_corrected_and_the_new_metrics(condition, store):
         (["--limit", "1"], [DYNAMO]),
         (["--where", "experiment = 'released-raft'"], [RAFT]),
         (["--sort", "created", "--limit", "1"], [RAFT]),
-        (["--sort", "no_answers", "--limit", "1"], [RAFT, DYNAMO]),
+        (["--sort", "total outage", "--limit", "1"], [RAFT, DYNAMO]),
         (["groups"], []),
     ],
 )

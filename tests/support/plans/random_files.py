@@ -171,7 +171,7 @@ def _cluster(draw: Random) -> Document:
         "bandwidth": lambda: draw.choice(("10Mbit/s", "1MB/s")),
     }
     if draw.random() < OFTEN:
-        found |= {"transport": "tcp", "tcp_segments": draw.random() < 0.7}
+        found["transport"] = "tcp"
     return found | {key: value() for key, value in more.items() if draw.random() < OFTEN}
 
 

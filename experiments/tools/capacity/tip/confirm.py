@@ -10,6 +10,7 @@ from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.unlisted_checks import with_listed_checks_only
+from splitbrain.experiments.define.spec.load import read_extended
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.tools.capacity.tip.probes import Probe
@@ -42,7 +43,7 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
     simulated = tipping.probes.answers(probes)
     tipping.probes.finish()
     results = []
-    for ended in run_on_ray([probe.plan for probe in probes.values()], store):
+    for ended in run_on_ray([probe.plan for probe in probes.values()], store, read_extended(tipping.path).folders):
         assert ended.recording is not None
         results.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (baseline, _), *others = results
@@ -61,10 +62,11 @@ def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmatio
     ]
 
 
-def run_on_ray(plans: Sequence[Plan], store: Path) -> Iterator[Finished]:
+def run_on_ray(plans: Sequence[Plan], store: Path, folders: Sequence[Path]) -> Iterator[Finished]:
     """Run plans of the simulator on Ray, in their order. Raises FabricError, StoreError, KeyboardInterrupt."""
     on_ray = [msgspec.structs.replace(with_listed_checks_only(plan), fabric="ray") for plan in plans]
-    batch = Batch(plans=on_ray, store=store, group=new_group(), workers=1)  # overloaded runs must not overlap
+    # One worker, since overloaded runs must not overlap.
+    batch = Batch(plans=on_ray, store=store, group=new_group(), folders=folders, workers=1)
     for _, ended in run_batch(batch, unwatched):
         if not isinstance(ended, Exception) and ended.summary.interrupted:
             raise KeyboardInterrupt

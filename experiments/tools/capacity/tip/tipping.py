@@ -229,5 +229,5 @@ def tipping_of(
     varied = trigger_of(with_overrides(tree, sets), trigger)
     cases = cases_of(tree, path, {varied.path: varied.sizes[-1]}, sets=sets, combined=combined)
     plan, *others = (plan_of(case, path, {}) for case in cases)
-    probes = Probes(store, plan.experiment, told, inputs_of_plans([plan, *others], path.parent, store))
+    probes = Probes(store, plan.experiment, told, inputs_of_plans([plan, *others], tree.folders, store))
     return TippingSearch(path, cases, varied, range(plan.seed, plan.seed + seeds), probes)

@@ -17,7 +17,6 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.all_settings import with_all_settings
 from splitbrain.experiments.define.plan.plan_trees import trees_of_plan
 from splitbrain.experiments.define.plan.programs import has_programs, with_clock
-from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec import InvalidFile, overrides
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.define.spec.document import read_tree
@@ -31,7 +30,7 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.debug.debugger.own_code import with_paths
 from splitbrain.experiments.tools.debug.debugger.target import Target, named_in, needs_trust, run_folder
 
-NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description", REVISION_KEY)
+NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description")
 SAME_RUN = ("duration_ns", "cluster", "system", "services", "workloads", "chaos", "order", "order_after")
 
 

@@ -19,7 +19,6 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.define.plan.abilities import kind_of
 from splitbrain.experiments.define.plan.code_digest import code_digest, plan_digest
 from splitbrain.experiments.define.plan.file_paths import map_plan_paths
-from splitbrain.experiments.define.revision import REVISION_KEY
 from splitbrain.experiments.define.spec.document import tree_of
 from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.finding_header import Header, comments_of
@@ -85,9 +84,9 @@ def write_plan(path: Path, plan: Mapping[str, Any]) -> None:
 
 
 def finding_text(header: Header, document: Mapping[str, Any]) -> str:
-    """The text of a finding. The hunted file's own revision is left out, since the header has that of the run."""
+    """The text of a finding."""
     comments = comments_of(replace(header, version=written_by()))
-    return comments + yaml_of({key: value for key, value in document.items() if key != REVISION_KEY})
+    return comments + yaml_of(document)
 
 
 def written_by() -> str:
@@ -161,7 +160,7 @@ def paths_in(document: Mapping[str, Any]) -> set[Path]:
 # YAML as a person would write it
 
 
-def yaml_of(document: Document) -> str:
+def yaml_of(document: Mapping[str, Any]) -> str:
     """A document as YAML, with one line per key and per step."""
     return "".join(_key(key, value) for key, value in document.items())
 

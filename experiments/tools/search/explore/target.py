@@ -40,7 +40,7 @@ from splitbrain.experiments.tools.search.orders.fault_model import clock_rule
 from splitbrain.experiments.tools.search.orders.run import LONGEST_NS, Subject
 
 SAMPLED_CALLS = 500
-TCP_KEYS = ("transport", "tcp_timeout", "tcp_segments", "tcp_reconnect_every")
+TCP_KEYS = ("transport", "tcp_timeout", "tcp_reconnect_every")
 EFFECTS: dict[str, Effect] = {"duplicates": "duplicate", "losses": "loss"}
 """A field of Bounds -> the effect of its steps."""
 

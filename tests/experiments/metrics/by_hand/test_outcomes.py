@@ -37,7 +37,7 @@ def test_operations_count_if_they_are_due_after_the_warm_up():
 def test_availability_is_the_answered_share_of_all_that_were_due_whether_sent_or_not():
     metrics = metrics_of(HISTORY, abandoned=UNSENT)
     assert metrics["availability"] == (4 + 2) / (10 + 2)
-    assert metrics["unanswered"] == 3 + 1 + 2
+    assert metrics["failed"] == 3 + 1 + 2
     assert metrics["availability[region=us]"] == 4 / (6 + 1)
     assert metrics["availability[region=eu]"] == 2 / (4 + 1)
 
@@ -79,4 +79,4 @@ def test_throughput_counts_the_oks_that_end_in_the_measured_time():
 def test_a_reply_after_the_final_heal_may_take_twice_as_long_as_the_slowest_under_the_fault(took_ms, unanswered):
     under_fault = [ok(6_000, 20), ok(7_000, 40), ok(8_000, 10), ok(9_000, 30)]
     history = [ok(2_000, 500), *under_fault, ok(10_990, took_ms)]
-    assert metrics_of(history, faults=[fault("delay", 5_000, 11_000)])["unanswered"] == unanswered
+    assert metrics_of(history, faults=[fault("delay", 5_000, 11_000)])["failed"] == unanswered

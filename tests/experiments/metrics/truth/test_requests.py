@@ -19,12 +19,12 @@ from splitbrain.experiments.measure.recording import Recording, long_history
 pytestmark = pytest.mark.costly
 
 OF_REQUESTS = (
-    *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "unanswered", "availability"),
+    *("operations", "ok", "failed", "rejected", "unknown_outcomes", "unsent", "availability"),
     *("in_flight_max", "in_flight_mean", "throughput_ops_s", "retries", "refused_share"),
     *("latency_mean_ms", "latency_p50_ms", "latency_p90_ms", "latency_p95_ms", "latency_p99_ms"),
     *("latency_p99_9_ms", "latency_max_ms"),
 )
-WITH_UNSENT = ("availability", "failed", "unanswered", "refused_share")  # an unsent operation has no true function
+WITH_UNSENT = ("availability", "failed", "refused_share")  # an unsent operation has no true function
 COVERS = (
     *OF_REQUESTS,
     *("calls_made", "queue_p99_ms", "work_p99_ms", "utilisation_max", "utilisation_min", "queue_depth_max"),
@@ -128,7 +128,6 @@ def truth_of(requests: list[Request]) -> dict[str, float | None]:
         "rejected": errors["busy"],
         "unknown_outcomes": errors["timed-out"] + errors["call-failed"] + errors["copy-refused"],
         "unsent": len(counted) - len(sent),
-        "unanswered": len(counted) - len(took),
         "availability": len(took) / len(counted) if counted else None,
         "retries": sum(at_ns >= WARM_UP_NS for one in requests for at_ns in one.again_ns),
         "in_flight_max": most,
@@ -248,7 +247,7 @@ def test_each_function_has_its_share_of_the_operations_that_were_never_sent() ->
     found = measure(run)
     for label in ("", "[op=read]", "[op=write]", "[op=write,service=api]"):
         assert found[f"availability{label}"] == pytest.approx(found["throughput_ops_s"] / 400, rel=0.2)
-    assert found["unanswered[op=read]"] + found["unanswered[op=write]"] == found["unanswered"]
+    assert found["failed[op=read]"] + found["failed[op=write]"] == found["failed"]
 
 
 def test_a_service_whose_calls_are_not_recorded_has_no_value(tmp_path: Any) -> None:

@@ -38,7 +38,7 @@ class LimitSearch:
         self._without_trigger = [design for design in all_designs if not has_trigger(design, all_designs, path)]
         self._tried: list[dict[int, tuple[Miss, ...]]] = [{} for _ in self.designs]
         self._weakest_seed = [0 for _ in self.designs]  # the index of the seed whose run was the last to fail
-        inputs = inputs_of_plans(file.plans, file.path.parent, store)
+        inputs = inputs_of_plans(file.plans, file.folders, store)
         name = f"{file.plans[0].experiment}.expect"
         self.probes: Probes[RunResult] = Probes(store, name, told, inputs, answer_type=RunResult)
         self.seeds = tuple(plan.seed for plan in self.plans(0, 0))

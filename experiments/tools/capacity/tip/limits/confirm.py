@@ -22,7 +22,7 @@ def confirm(search: LimitSearch, store: Path, *, design: int, place: int) -> lis
     simulated = search.probes.answers({side: search.question(plan, side) for side, plan in plans.items()})
     search.probes.finish()
     confirmations = []
-    for side, ended in zip(sides, run_on_ray(list(plans.values()), store), strict=True):
+    for side, ended in zip(sides, run_on_ray(list(plans.values()), store, search.file.folders), strict=True):
         holds_simulated = not misses_of([plans[side]], [simulated[side]])
         holds_on_ray = not misses_of([ended.plan], [result_of(ended.plan, ended.summary)])
         confirmations.append(Confirmation(sizes[side], holds_simulated, holds_on_ray, str(ended.path)))
