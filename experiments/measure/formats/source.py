@@ -1,18 +1,17 @@
 """Opens a history from a file, a pipe or standard input, decompresses it, and decodes it."""
 
-import bz2
 import gzip
 import io
 import json
-import lzma
 import re
 import sys
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, BinaryIO, cast
+from typing import BinaryIO, cast
 
+from splitbrain.experiments.measure.formats.compressed import READERS, damaged
 from splitbrain.experiments.measure.formats.errors import HistoryError
 from splitbrain.experiments.measure.formats.lines import KEEP_BYTES, chunks
 from splitbrain.experiments.measure.formats.values import DEEPEST, TOO_DEEP
@@ -20,7 +19,6 @@ from splitbrain.experiments.measure.formats.values import DEEPEST, TOO_DEEP
 HEAD_LENGTH = 1 << 16
 FENCE = re.compile(r"^[ \t]*(?:`{3,}|~{3,})[^`\n]*$", re.MULTILINE)
 """A line that opens or closes a block of code in Markdown."""
-UNPACKED: dict[bytes, Callable[[Any], Any]] = {b"\x1f\x8b": gzip.open, b"BZh": bz2.open, b"\xfd7zXZ\x00": lzma.open}
 FOREIGN = {
     b"PK\x03\x04": "a zip archive or a workbook; unpack it, or save the sheet as CSV",
     b"\x28\xb5\x2f\xfd": "packed by zstd; unpack it: zstdcat FILE | splitbrain check - --model MODEL",
@@ -77,8 +75,8 @@ def opened(path: Path | BinaryIO) -> Iterator[Source[str]]:
     file = sys.stdin.buffer if is_stdin else path.open("rb") if isinstance(path, Path) else path
     try:
         yield decoded(file)
-    except (EOFError, zlib.error, lzma.LZMAError, gzip.BadGzipFile) as error:
-        raise HistoryError(f"it is packed, and damaged or cut off: {error}") from error
+    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
+        raise damaged(error) from error
     except RecursionError as error:  # a decoder accepted a value that is too deep to be compared or printed
         raise HistoryError(f"a value is {TOO_DEEP}") from error
     except UnicodeDecodeError as error:
@@ -92,7 +90,7 @@ def decoded(file: BinaryIO) -> Source[str]:
     """The text of a file, decompressed. Raises HistoryError for known binary formats."""
     source = Source(file)
     for _ in range(DEEPEST + 1):
-        unpack = next((unpack for magic, unpack in UNPACKED.items() if source.head.startswith(magic)), None)
+        unpack = next((unpack for magic, unpack in READERS.items() if source.head.startswith(magic)), None)
         if unpack is None:
             break
         source = Source(unpack(source))
