@@ -6,6 +6,7 @@ fault_description  a fault's words and look, and what its injection did
 topology  the nodes and their regions
 journal   the events that each host records
 features  what this machine can do
+forks     decides whether this process may fork
 whole_files  writes files atomically
 sim/      the simulator
 ray_fabric/  the Ray actors, and their ZeroMQ sockets

@@ -7,6 +7,7 @@ process uses the text that it was sent, even if its machine has another file at 
 
 import linecache
 import sys
+import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import cache
@@ -52,6 +53,7 @@ _sent: dict[str, str] = {}  # path -> text of files that another process sent, o
 _copies: dict[str, str] = {}  # path -> text of files stored with runs, used if the original is gone
 local_copies: dict[str, str] = {}  # a folder or file that another machine has sent -> its copy on this one
 _announcers: list[Callable[[str], None]] = []  # each gets the path of a file before a class is loaded from it
+_loading = threading.RLock()  # a module is in `sys.modules` while it is executed, and no other thread may use it yet
 
 
 def local_path(path: str) -> str:
@@ -222,9 +224,10 @@ def load_source(source: Source) -> ModuleType:
         if folder not in sys.path:
             sys.path.append(folder)
             added_folders.add(folder)
-    module = sys.modules.get(name)
-    if module is None or (module in suspended and not suspended.pop(module)()):
-        module = _execute(source, name)
+    with _loading:
+        module = sys.modules.get(name)
+        if module is None or (module in suspended and not suspended.pop(module)()):
+            module = _execute(source, name)
     in_use.add(module)
     return module
 
@@ -238,6 +241,9 @@ def _execute(source: Source, name: str) -> ModuleType:
     try:
         with watched():
             exec(compile(source.text, source.path, "exec"), module.__dict__)
+    except KeyboardInterrupt:
+        del sys.modules[name]
+        raise
     except (Exception, SystemExit) as error:  # show the user every error of the file
         del sys.modules[name]
         lines = [frame.lineno for frame in extract_tb(error.__traceback__) if frame.filename == source.path]

@@ -98,6 +98,12 @@ def run_on(fabric: str, tmp_path_factory: pytest.TempPathFactory) -> RunOn:
     return run
 
 
+@pytest.fixture
+def may_fork(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Fork even beside a Ray that earlier tests have started. Otherwise a test that kills a worker may end pytest."""
+    monkeypatch.setattr("splitbrain.cluster.forks.can_fork", lambda: True)
+
+
 @pytest.fixture(scope="module")
 def chromium() -> Iterator[object]:
     """One browser for a file's tests. While Playwright runs, no other event loop can start in this thread."""

@@ -21,6 +21,7 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
+from splitbrain.cluster.forks import HarmlessThread
 from splitbrain.cluster.guard.long_call import LongCall, Unwinding, is_debugged
 from splitbrain.cluster.guard.user_line import called_frames, innermost_function
 from splitbrain.cluster.sim.interrupts import PATIENCE_S, SIGNALS, WATCHDOGS, thread_key
@@ -67,7 +68,7 @@ class Watchdog:
         self._unwinding: Unwinding | None = None
         self._before: dict[int, Any] = {}
         self._is_left = threading.Event()
-        self._thread = threading.Thread(target=self._watch, name="watchdog", daemon=True)
+        self._thread = HarmlessThread(target=self._watch, name="watchdog", daemon=True)
 
     def __enter__(self) -> Watchdog:
         self._key = thread_key()

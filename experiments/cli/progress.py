@@ -15,6 +15,7 @@ from rich.text import Text
 
 from splitbrain.cluster.fabric import Progress
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY
+from splitbrain.cluster.forks import HarmlessThread
 from splitbrain.cluster.ray_job import cluster_address
 from splitbrain.experiments.cli.live_view import LiveView, format_number, leader_words
 from splitbrain.experiments.define.plan import Plan
@@ -261,7 +262,7 @@ class _Stopwatch:
     def __init__(self, stage: str, show: Callable[[str], None]) -> None:
         self.stage = stage
         self._stopped = threading.Event()
-        self._thread = threading.Thread(target=self._count, args=(show,), daemon=True)
+        self._thread = HarmlessThread(target=self._count, args=(show,), daemon=True)
         self._thread.start()
 
     def _count(self, show: Callable[[str], None]) -> None:

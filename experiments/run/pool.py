@@ -1,7 +1,7 @@
 """Maps a function over a pool of local processes, with a clean shutdown on an interrupt.
 
 A worker accepts an interrupt only while it works, and exits when its parent is gone. If a process dies, its item is
-retried in a pool of its own.
+retried in a pool of its own. A process that may not fork works on the items itself.
 
 Each worker has its own connection, and gets an item only when it is idle, so its death can't block anybody. The workers
 of a `ProcessPoolExecutor` share their pipes, and it hangs if a signal ends them while a large message is under way.
@@ -17,15 +17,17 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from enum import Enum
+from functools import partial
 from multiprocessing.connection import Connection, Pipe, wait
-from multiprocessing.context import ForkProcess
+from multiprocessing.process import BaseProcess
 from multiprocessing.util import Finalize
 from types import FrameType
 from typing import Any, TypeVar
 from weakref import WeakSet
 
+from splitbrain.cluster import forks
 from splitbrain.cluster.sim.interrupts import Interrupts
-from splitbrain.experiments.run.collecting import collect_between_runs, collect_seldom
+from splitbrain.experiments.run.collecting import collect_between_runs, collect_seldom, seldom_collected
 from splitbrain.experiments.run.lingering_threads import limit_wait_at_exit
 from splitbrain.experiments.text.bad_request import BadRequest
 
@@ -39,7 +41,7 @@ class ProcessDied(RuntimeError):
 
 
 def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> Iterator[tuple[int, Any | Exception]]:
-    """Apply a function to each item, in one of several processes.
+    """Apply a function to each item, in one of several processes, or in this one if it may not fork.
 
     Args:
         items: may be endless; none is taken ahead. An iterator that has none is tried again after a result.
@@ -49,7 +51,7 @@ def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> 
         memory for a pool.
     """
     numbered = enumerate(items)
-    while True:
+    while forks.can_fork():
         unfinished: dict[int, T] = {}
         for index, outcome in _in_pool(function, numbered, workers, unfinished):
             unfinished.pop(index, None)
@@ -59,6 +61,20 @@ def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> 
         for index, item in list(unfinished.items()):  # it may have killed its process
             alone = dict(_in_pool(function, iter([(index, item)]), 1, {}))
             yield index, alone.get(index, ProcessDied("its process died; the system's log may say why"))
+    yield from _in_this_process(function, numbered)
+
+
+def _in_this_process(
+    function: Callable[[T], Any], left: Iterator[tuple[int, T]]
+) -> Iterator[tuple[int, Any | Exception]]:
+    """Process items one by one. An exception is an outcome here too."""
+    with seldom_collected():
+        for index, item in left:
+            try:
+                outcome = function(item)
+            except Exception as error:
+                outcome = error
+            yield index, outcome
 
 
 def _in_pool(
@@ -107,7 +123,7 @@ class _Pool:
         self.busy: dict[Connection, int] = {}  # with the index of the item
         self.ended = deque[tuple[int, Any]]()
         self.is_broken = False
-        self._size, self._workers = size, dict[Connection, ForkProcess]()
+        self._size, self._workers = size, dict[Connection, BaseProcess]()
         self._reading, self._writing = Pipe(duplex=False)
         _unshared.add(self._writing)
         # At its exit, Python would wait for the workers of a generator that nobody has closed.
@@ -162,8 +178,7 @@ class _Pool:
             ours, theirs = Pipe()
             _unshared.add(ours)
             with theirs:
-                process = ForkProcess(target=self._serve, args=(theirs,))
-                process.start()
+                process = forks.start_fork(partial(self._serve, theirs))
         except OSError as error:
             raise BadRequest(f"the process pool can't start a worker ({error.strerror}): {SHORT}") from error
         self._workers[ours] = process
@@ -261,4 +276,4 @@ def _begin_worker(reading: Connection) -> None:
                 os._exit(1)
             os.kill(os.getpid(), signal.SIGINT)
 
-    threading.Thread(target=watch_parent, name="parent", daemon=True).start()
+    forks.HarmlessThread(target=watch_parent, name="parent", daemon=True).start()

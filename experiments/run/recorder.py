@@ -43,11 +43,13 @@ class RunRecorder:
             self._first += entries
             if len(self._first) < FORK_AFTER:
                 return
-            from splitbrain.experiments.run.second_process import SecondProcess, can_fork  # lazy: only for long runs
+            # Lazy: only a long run needs it.
+            from splitbrain.experiments.run.second_process import SecondProcess, may_have_second_process
 
             entries, self._first = self._first, None
-            with suppress(OSError):
-                self._second = SecondProcess(self._folder, self._plan) if can_fork(self._folder) else None
+            if may_have_second_process(self._folder):
+                with suppress(OSError):
+                    self._second = SecondProcess(self._folder, self._plan)
         if self._second is None:
             self._finalise(entries)
 

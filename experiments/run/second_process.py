@@ -8,7 +8,6 @@ import os
 import select
 import signal
 import tempfile
-import threading
 from contextlib import ExitStack, suppress
 from importlib import import_module
 from pathlib import Path
@@ -42,20 +41,20 @@ class Outcome(NamedTuple):
     impact: Impact
 
 
-def can_fork(folder: Path) -> bool:
+def may_have_second_process(folder: Path) -> bool:
     """Whether the run in this folder may have a second process.
 
-    It needs a second core, and no other thread, whose locks a fork would inherit. The run must have no user code,
-    because nothing guarantees that such code's events are read back from a journal as they were emitted.
+    It needs a second core. The run must have no user code, because nothing guarantees that such code's events are read
+    back from a journal as they were emitted.
     """
-    return cores() > 1 and threading.active_count() == 1 and not (folder / CODE).exists()
+    return cores() > 1 and not (folder / CODE).exists()
 
 
 class SecondProcess:
     """The second process of one run."""
 
     def __init__(self, folder: Path, plan: Plan) -> None:
-        """Start it. Raises OSError if that fails."""
+        """Start it. Raises OSError if that fails, or if a fork is not safe."""
         from splitbrain.experiments.measure.checkers.linearizable.workers import (
             Workers,
         )  # imported here: a short run needs no process

@@ -127,7 +127,7 @@ def _dies(_):
     os._exit(1)
 
 
-def test_tip_names_a_run_whose_process_died(tmp_path, monkeypatch):
+def test_tip_names_a_run_whose_process_died(tmp_path, monkeypatch, may_fork):
     monkeypatch.setattr(probes, "_run_probe", _dies)
     said = splitbrain("tip", "tipping-point", store=tmp_path)
     assert (said.code, "was lost" in said.err) == (3, True)

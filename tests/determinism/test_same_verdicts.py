@@ -131,7 +131,7 @@ def run(plan, store, *, record, two_processes=False):
     with (
         patch.object(recorder, "FORK_AFTER", 1),
         patch.object(second_process, "cores", lambda: 2),
-        patch("threading.active_count", lambda: 1),
+        patch("splitbrain.cluster.forks.can_fork", lambda: True),
     ):
         done = execute(plan, store, group="g", watch=lambda _: None, second_core=two_processes)
     again = judge_run(plan, load_recording(done.path), with_metrics=False)

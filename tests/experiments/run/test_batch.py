@@ -25,6 +25,8 @@ from splitbrain.experiments.run.archive import unpack
 from splitbrain.experiments.run.batch import Batch, RunTask, ends_batch, run_batch, run_task
 from splitbrain.experiments.run.execute import Finished
 
+pytestmark = pytest.mark.usefixtures("may_fork")
+
 
 @pytest.fixture
 def plans(tmp_path: Path) -> list[Plan]:

@@ -12,6 +12,8 @@ from support.waiting import PATIENCE_S
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.text.bad_request import BadRequest
 
+pytestmark = pytest.mark.usefixtures("may_fork")
+
 
 @pytest.fixture
 def interruptible() -> Iterator[None]:

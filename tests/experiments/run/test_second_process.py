@@ -29,11 +29,10 @@ DOCUMENT = {
 
 
 @pytest.fixture(autouse=True)
-def forks_soon(monkeypatch, tmp_path_factory):
-    """As on a machine with two cores, in a command without the threads that earlier tests have left."""
+def forks_soon(monkeypatch, tmp_path_factory, may_fork):
+    """As on a machine with two cores."""
     monkeypatch.setattr(recorder, "FORK_AFTER", 200)
     monkeypatch.setattr(second_process, "cores", lambda: 2)
-    monkeypatch.setattr("threading.active_count", lambda: 1)
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path_factory.mktemp("temporary")))
 
 
@@ -113,7 +112,7 @@ def test_nothing_is_lost_if_it_fails(tmp_path, monkeypatch, capfd, owner, step, 
     [
         ("splitbrain.experiments.run.recorder.FORK_AFTER", 1_000_000),
         ("splitbrain.experiments.run.second_process.cores", lambda: 1),
-        ("threading.active_count", lambda: 2),
+        ("splitbrain.cluster.forks.can_fork", lambda: False),
         ("os.fork", refuse),
     ],
     ids=["a short run", "one core", "another thread", "no fork"],

@@ -1,6 +1,5 @@
 """Decides all objects: large histories on several processors, and timed-out objects again if time is left."""
 
-import sys
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -86,13 +85,10 @@ class _Parallel:
 
 @contextmanager
 def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[_Serial | _Parallel, int]]:
-    """The search function, and the number of processors that it uses.
-
-    Forks only where that is safe: not in a process that has Ray's threads.
-    """
+    """The search function, and the number of processors that it uses."""
     is_large = sum(len(history.definite) for history in objects) >= WORTHWHILE
     count = min(cores(), len(objects)) if is_large else 1  # `cores` reads files
-    workers = _started(objects, model, count) if count > 1 and "ray" not in sys.modules else None
+    workers = _started(objects, model, count) if count > 1 else None
     if workers is None:
         yield _Serial(objects, model), 1
         return
@@ -104,12 +100,8 @@ def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[
 
 def _started(objects: Sequence[ObjectHistory], model: Model, count: int) -> Workers[SearchTask] | None:
     """The workers; None if no process can be started."""
-    import multiprocessing  # imported late: short histories need no other process
-
+    # Imported late: short histories need no other process.
     from splitbrain.experiments.measure.checkers.linearizable.workers import Workers
-
-    if "fork" not in multiprocessing.get_all_start_methods():
-        return None
 
     def search_one(task: SearchTask) -> Finding:
         deadline_s = min(time.monotonic() + task.share_s, task.limits.deadline_s)

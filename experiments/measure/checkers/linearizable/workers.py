@@ -12,6 +12,8 @@ from itertools import islice
 from multiprocessing.connection import Connection, Pipe, wait
 from typing import Any, Generic, NoReturn, TypeVar, cast
 
+from splitbrain.cluster.forks import fork
+
 Task = TypeVar("Task")
 CHECK_PARENT_EVERY_S = 0.5  # interval at which a busy worker checks that its parent is alive
 
@@ -37,7 +39,7 @@ class Workers(Generic[Task]):
     def _start(self) -> None:
         parent_end, child_end = Pipe()
         parent = os.getpid()
-        process = os.fork()
+        process = fork()
         if not process:
             for connection in (parent_end, *self._processes):  # so that they close when the parent exits
                 connection.close()

@@ -12,6 +12,8 @@ from splitbrain.experiments.measure.checkers.linearizable.models.key_value impor
 from splitbrain.experiments.measure.checkers.linearizable.objects import ObjectHistory
 from splitbrain.experiments.measure.checkers.linearizable.workers import Workers
 
+pytestmark = pytest.mark.usefixtures("may_fork")
+
 PATIENCE_S = 60  # of a machine under load
 
 
