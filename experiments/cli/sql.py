@@ -52,13 +52,14 @@ def sql(select: str | None, *, limit: int, store: Path) -> Answer:
         return _tables()
     left_out: list[str] = []
     omissions = Omissions()
+    most_rows = None if is_json_output() else limit
     try:
-        rows = query(store, select, warn=omissions.warn, left_out=left_out.append)
+        rows = query(store, select, warn=omissions.warn, left_out=left_out.append, most_rows=most_rows)
     except QueryError as error:
         raise BadRequest(str(error)) from error
 
     def view(out: Console) -> None:
-        _print(out, rows, limit)
+        _print(out, rows)
 
     columns = [{"name": name, "type": kind} for name, kind in zip(rows.columns, rows.kinds, strict=True)]
     try:
@@ -110,15 +111,15 @@ def plain(value: Any) -> Any:
     return value if value is None or isinstance(value, bool | int | float | str) else str(value)
 
 
-def _print(out: Console, rows: Rows, limit: int) -> None:
+def _print(out: Console, rows: Rows) -> None:
     table = plain_table(*rows.columns)
     for column, kind in zip(table.columns, rows.kinds, strict=True):
         column.justify = "right" if any(part in kind for part in NUMERIC_TYPES) else "left"
-    for row in rows.rows[:limit]:
+    for row in rows.rows:
         table.add_row(*map(_cell, row))
     out.print(table)
-    if len(rows.rows) > limit:
-        out.print(f"... {len(rows.rows) - limit:,} more of {len(rows.rows):,} rows: --limit, or --json")
+    if rows.unfetched:
+        out.print(f"... {rows.unfetched:,} more of {len(rows.rows) + rows.unfetched:,} rows: --limit, or --json")
 
 
 def _cell(value: Any) -> str:

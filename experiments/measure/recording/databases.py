@@ -1,6 +1,7 @@
-"""DuckDB connections for reading a run's files, which use little memory and preserve the order of rows."""
+"""Opens every DuckDB database. Those for reading a run's files use little memory and preserve the order of rows."""
 
 import os
+import resource
 import tempfile
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
@@ -8,6 +9,7 @@ from functools import cache, cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.measure.recording import parquet
 
 if TYPE_CHECKING:
@@ -18,15 +20,26 @@ LARGE_BYTES = 4_000_000  # a larger file gets a connection with a memory limit
 COPY_AT = 5  # a large file is copied at this query; a copy takes about as long as that many queries
 
 
+def open_database(*, is_parallel: bool = False, **settings: str) -> duckdb.DuckDBPyConnection:
+    """A new database in memory. It starts no thread, unless its queries are to use all cores.
+
+    A thread reserves about 70 MB of address space, and DuckDB aborts the process if it can't start one. So under
+    `ulimit -v` no database is parallel.
+    """
+    import duckdb  # imported late: a short history does not need it
+
+    is_unlimited = resource.getrlimit(resource.RLIMIT_AS)[0] == resource.RLIM_INFINITY
+    threads = cores() if is_parallel and is_unlimited else 1
+    return duckdb.connect(config={"threads": threads, "async_threads": 0, **settings})
+
+
 class SmallDatabase:
     """A DuckDB database with a low memory limit, which spills to disk. Rows keep their order."""
 
     def __init__(self) -> None:
-        import duckdb  # imported late: a short history does not need it
-
         self._spill = tempfile.TemporaryDirectory(prefix="splitbrain-duckdb-")
         self.folder = Path(self._spill.name)
-        self._connection = duckdb.connect(config={"threads": 1})
+        self._connection = open_database()
         self._connection.execute(
             f"SET memory_limit = '{DUCKDB_MB}MB'; "
             f"SET temp_directory = {parquet.quoted(self._spill.name)};"
@@ -55,10 +68,7 @@ def small_connection() -> Iterator[duckdb.DuckDBPyConnection]:
 @cache
 def _short_database(process: int) -> duckdb.DuckDBPyConnection:
     """The database for short queries, one per process: a forked process can't use its parent's."""
-    import duckdb
-
-    database = duckdb.connect(config={"threads": 1})  # each extra thread takes memory, which may be short
-    return database.execute("SET enable_external_file_cache = false")
+    return open_database().execute("SET enable_external_file_cache = false")
 
 
 def short_connection() -> duckdb.DuckDBPyConnection:

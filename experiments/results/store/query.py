@@ -7,6 +7,8 @@ somewhere else can harm nothing.
 import errno
 import os
 import re
+import sys
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
@@ -18,6 +20,7 @@ import duckdb
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.recording import parquet
+from splitbrain.experiments.measure.recording.databases import open_database
 from splitbrain.experiments.measure.recording.stored_values import to_json
 from splitbrain.experiments.results.store import tables
 from splitbrain.experiments.results.store.description import SUMMARY, ShortSummary, decoded, read_description
@@ -77,6 +80,7 @@ class Rows(NamedTuple):
     columns: list[str]
     kinds: list[str]  # DuckDB's names of the types
     rows: list[tuple[Any, ...]]
+    unfetched: int = 0  # the number of further rows
 
 
 def query(
@@ -87,6 +91,7 @@ def query(
     warn: Warn = silently,
     left_out: Warn | None = None,
     flags: Flags | None = None,
+    most_rows: int | None = None,
 ) -> Rows:
     """Run a query over a store.
 
@@ -95,6 +100,7 @@ def query(
         runs: the runs to include, with the metrics that these entries have; None: all, with today's metrics.
         warn: called with each warning, such as what the result leaves out and why.
         left_out: called in place of `warn` for each run or file that is left out.
+        most_rows: fetch only so many rows, and count the others.
 
     Raises: QueryError for an invalid query, StoreError for a store that can't be read.
     """
@@ -102,9 +108,26 @@ def query(
     def rows(connection: duckdb.DuckDBPyConnection) -> Rows:
         cursor = connection.execute(sql)
         described = cursor.description or []
-        return Rows([column[0] for column in described], [str(column[1]) for column in described], cursor.fetchall())
+        names, kinds = [column[0] for column in described], [str(column[1]) for column in described]
+        if most_rows is None:
+            return Rows(names, kinds, cursor.fetchall())
+        fetched = cursor.fetchmany(min(most_rows, sys.maxsize))
+        if cursor.fetchone() is None:
+            return Rows(names, kinds, fetched)
+        cursor.abort()
+        ((count,),) = connection.sql(_without_semicolon(sql)).aggregate("count(*)").fetchall()
+        return Rows(names, kinds, fetched, unfetched=max(1, count - most_rows))  # a random sample may be smaller now
 
     return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn, flags=flags)
+
+
+def _without_semicolon(sql: str) -> str:
+    """A single statement as it can stand in parentheses, followed by a line feed."""
+    text = bytearray(sql.encode())
+    for offset, kind in duckdb.tokenize(sql):
+        if text[offset : offset + 1] == b";" and kind == duckdb.token_type.operator:
+            text[offset] = ord(" ")
+    return text.decode()
 
 
 def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
@@ -124,18 +147,23 @@ def write(
     warn: Warn = silently,
     left_out: Warn | None = None,
     given: Given = (),
+    check_columns: Callable[[list[str]], None] = lambda _: None,
 ) -> int:
     """Write a query's result to a file, atomically. Returns the number of rows. The table GIVEN has `given`.
+
+    Args:
+        check_columns: called with the names of the columns before anything is written; it may raise.
 
     Raises: QueryError, StoreError as `query` does, and OSError.
     """
     options = "FORMAT csv, HEADER" if form == "csv" else "FORMAT parquet, COMPRESSION zstd"
-    inner = sql.strip().rstrip(";")
 
     def copied(connection: duckdb.DuckDBPyConnection) -> int:
+        inner = _without_semicolon(sql)
         if form == "parquet":
             _warn_of_doubles(connection, inner, warn)
         rows = without_formulas(connection, inner, warn) if form == "csv" else inner
+        check_columns([name for name, *_ in connection.execute(f"DESCRIBE FROM ({rows}\n)").fetchall()])
         target = parquet.quoted(str(draft.resolve()))
         try:
             count = connection.execute(f"COPY ({rows}\n) TO {target} ({options}, USE_TMP_FILE false)").fetchone()
@@ -188,7 +216,10 @@ def _run_query(
 def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection: duckdb.DuckDBPyConnection) -> T:
     """Run a query in another thread: a thread that executes one may not notice Ctrl-C until the query ends."""
     with ThreadPoolExecutor(1) as pool:
-        running = pool.submit(execute, connection)
+        try:
+            running = pool.submit(execute, connection)
+        except RuntimeError as error:
+            raise MemoryError("no thread can start") from error
         try:
             while not wait([running], POLL_S).done:
                 pass  # a signal that another thread received is handled only between waits
@@ -202,7 +233,7 @@ def _interruptibly(execute: Callable[[duckdb.DuckDBPyConnection], T], connection
 @contextmanager
 def _sandboxed(sql: str, scope: QueryScope, may_write: Path | None) -> Iterator[duckdb.DuckDBPyConnection]:
     """A connection with the query's tables and no access to anything else. DuckDB's errors become QueryError."""
-    with duckdb.connect(config={"temp_directory": ""}) as connection:
+    with open_database(is_parallel=True, temp_directory="") as connection:
         if [str(statement.type) for statement in _statements(connection, sql)] != ["StatementType.SELECT"]:
             raise QueryError(f"only one SELECT is allowed: {sql.strip()[:80] or 'there is none'}")
         try:
@@ -318,13 +349,36 @@ def _runs(scope: QueryScope) -> Table:
     columns["tags"] = [to_json(list(entry.tags)) for entry in runs]
     columns["params"] = [to_json({path: str(value) for path, value in entry.params.items()}) for entry in runs]
     kinds = {name: column.kind for name, column in RUNS.items()}
-    for metric in sorted({name for entry in runs for name in entry.metrics} - RUNS.keys()):
-        kinds[metric] = "DOUBLE"
-        columns[metric] = [entry.metrics.get(metric) for entry in runs]
+    for metric, values in _metric_columns(runs).items():
+        kinds[metric], columns[metric] = "DOUBLE", values
     for name, values in scope.flags.items():
         kinds[name] = "BOOLEAN"
         columns[name] = [values.get(entry.folder) for entry in runs]
     return kinds, columns
+
+
+def _metric_columns(runs: Sequence[Entry]) -> dict[str, list[float | None]]:
+    """The values of each metric. SQL ignores letter case, so `Hits` of one run and `hits` of another are one column.
+
+    Earlier releases stored metrics whose names collide. The value of such a metric is only in the table `metrics`.
+    """
+    spellings: dict[str, list[str]] = defaultdict(list)
+    for name in sorted({name for entry in runs for name in entry.metrics}):
+        key = name.lower()
+        if key not in RUNS and (name == key or not _is_built_in(key)):
+            spellings[key].append(name)
+    return {names[0]: [_only_value(entry.metrics, names) for entry in runs] for names in spellings.values()}
+
+
+def _is_built_in(metric: str) -> bool:
+    from splitbrain.experiments.measure import metrics  # lazy: few names have capital letters
+
+    return metric in metrics.METRICS
+
+
+def _only_value(metrics: Mapping[str, float], names: Sequence[str]) -> float | None:
+    values = [metrics[name] for name in names if name in metrics]
+    return values[0] if len(values) == 1 else None
 
 
 def _summaries(scope: QueryScope, *, corrects: bool = False) -> Iterator[tuple[str, ShortSummary]]:

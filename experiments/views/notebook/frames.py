@@ -6,6 +6,7 @@ from typing import Any
 import duckdb
 
 from splitbrain.experiments.measure.recording import parquet
+from splitbrain.experiments.measure.recording.databases import open_database
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.tables import EVENTS, HISTORY, METRICS, WITH_SERVER
 from splitbrain.experiments.results.store.verified import required_table
@@ -28,7 +29,8 @@ def relation(runs: Sequence[StoredRun], table: str) -> duckdb.DuckDBPyRelation:
         parts.append(f"SELECT ? AS run, ? AS variant, ?::BIGINT AS seed, * FROM {parquet.FILE}")
         values += [run.origin.run, run.plan.variant, run.plan.seed, parquet.exactly(path)]
     query = " UNION ALL BY NAME ".join(parts)
-    return duckdb.connect().sql(f"{query} {WITH_SERVER}" if file == HISTORY else query, params=values)
+    database = open_database(is_parallel=True)
+    return database.sql(f"{query} {WITH_SERVER}" if file == HISTORY else query, params=values)
 
 
 def summary_rows(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
