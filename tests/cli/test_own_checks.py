@@ -192,7 +192,7 @@ def test_an_error_of_a_function_fails_a_run_and_stops_a_hunt(tmp_path, keys):
         ({"check": ["checks.py:waits"]}, "is async"),
         ({"check": ["checks.py:bank"]}, "already a built-in check"),
         ({"check": [{"any_order": True}]}, "a check of your own is written"),
-        ({"metrics": ["checks.py:availability"]}, "already a built-in metric"),
+        ({"metrics": ["checks.py:availability"]}, "collides with the built-in metric availability"),
         ({"metrics": ["checks.py:asked_once"]}, "a metric returns one number"),
         ({"expect": ["double_charge == 0"]}, "did you mean double_charges"),
         ({"expect": ["second_trys == 0"]}, "did you mean second_tries"),

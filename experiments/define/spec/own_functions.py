@@ -12,7 +12,8 @@ from splitbrain.experiments.define.spec.models import ExperimentFile, function_n
 from splitbrain.experiments.define.spec.parts import systems_of
 from splitbrain.experiments.define.spec.problem import Finding, Path
 from splitbrain.experiments.measure.checkers import CHECKERS
-from splitbrain.experiments.measure.metrics import RESERVED
+from splitbrain.experiments.measure.metrics import METRICS
+from splitbrain.experiments.measure.metrics.own_names import MetricNames
 from splitbrain.experiments.measure.recording.recording import MeterKind
 
 EXTRA_VERDICTS = ("schedule", "clients")  # which the judge may add
@@ -33,12 +34,15 @@ def check_own(file: ExperimentFile) -> Iterator[Finding]:
     """Check that the file's own functions can be called, and that no two things have one name."""
     checks = [(("check", number), place) for number, line in enumerate(file.check) if (place := own_place(line))]
     yield from _functions(checks, dict.fromkeys((*CHECKERS, *EXTRA_VERDICTS), "a built-in check"))
-    taken = dict.fromkeys(RESERVED, "a built-in metric")
+    metrics = [(("metrics", number), place) for number, place in enumerate(file.metrics)]
+    yield from _functions(metrics, {})
+    names = MetricNames(METRICS)
     for name, kind in _meters(file):
-        if taken.setdefault(name, f"a {kind}") != f"a {kind}":
-            key = "system" if file.services is None else "services"
-            yield (key,), f"the code records the {kind} {name}, which is also {taken[name]}; rename it"
-    yield from _functions([(("metrics", number), place) for number, place in enumerate(file.metrics)], taken)
+        if error := names.take(name, kind):
+            yield ("system" if file.services is None else "services",), error
+    for path, place in metrics:
+        if error := names.take(function_name(place), "function"):
+            yield path, error
 
 
 def _functions(places: Iterable[tuple[Path, str]], taken: dict[str, str]) -> Iterator[Finding]:

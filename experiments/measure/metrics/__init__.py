@@ -24,25 +24,20 @@ import msgspec
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.cluster.journal import MessageSent
 from splitbrain.experiments.measure.checkers.final_reads import settled
-from splitbrain.experiments.measure.metric_name import OF_ALL_REQUESTS, MetricName
+from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics.all_requests import percentiles_of_all
 from splitbrain.experiments.measure.metrics.caches import CACHES
 from splitbrain.experiments.measure.metrics.clocks import CLOCKS
 from splitbrain.experiments.measure.metrics.distributed import DISTRIBUTED
 from splitbrain.experiments.measure.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.measure.metrics.faults import FAULTS
-from splitbrain.experiments.measure.metrics.final_reads import (
-    FINAL_READS,
-    OF_WRITERS,
-    UNRESERVED_LOSSES,
-    losses_by_users,
-)
+from splitbrain.experiments.measure.metrics.final_reads import FINAL_READS, OF_WRITERS, losses_by_users
 from splitbrain.experiments.measure.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.measure.metrics.leaders import LEADERS
 from splitbrain.experiments.measure.metrics.logs import LOGS
 from splitbrain.experiments.measure.metrics.messages import MESSAGES, lags
-from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS, P95
-from splitbrain.experiments.measure.metrics.own import own_metric, own_outcomes
+from splitbrain.experiments.measure.metrics.operations import IN_PHASES, OPERATIONS
+from splitbrain.experiments.measure.metrics.own import name_errors, own_metric, own_outcomes
 from splitbrain.experiments.measure.metrics.phases import Phase, phases_in
 from splitbrain.experiments.measure.metrics.programs import PROGRAMS
 from splitbrain.experiments.measure.metrics.recovery import Recovery, recoveries
@@ -84,7 +79,6 @@ __all__ = [
     "CONSISTENCY_METRICS",
     "KEY_METRICS",
     "METRICS",
-    "RESERVED",
     "SERVICE",
     "Metric",
     "Recovery",
@@ -106,10 +100,6 @@ METRICS: dict[str, Metric] = {
         *(*STANDBYS, *STORAGE, *EVENT_STORES, *PROGRAMS),
     )
 }
-
-RESERVED = METRICS.keys() - {metric.name for metric in (DOWNTIME, IS_BOUND, NO_ANSWERS, OUTAGE_IS_BOUND, REFUSED_SHARE)}
-RESERVED -= {*UNRESERVED_LOSSES, SLOWEST_DELIVERY.name, P95}
-"""The names that no own metric may have. An own metric may take any of the others."""
 
 SERVICE = "service"
 """The label that names the service, in a run with several."""
@@ -167,12 +157,9 @@ def measure_with_reasons(
         of_final_state = _of_final_state(settled(recording))
         outcomes = _outcomes(before_final_wait(recording), totals_of(recording), None, skipped=of_final_state)
         outcomes |= of_final_state
-    own = {name: outcome for name, outcome in own_outcomes(recording).items() if name not in RESERVED}
-    if DOWNTIME.name in own:
-        outcomes[IS_BOUND.name] = None
-    if P95 in own:  # a limit on it must judge the user's value
-        outcomes[f"{P95}[{OF_ALL_REQUESTS}]"] = own[P95]
-    outcomes |= own
+    own = own_outcomes(recording)
+    outcomes |= {name: outcome for name, outcome in own.items() if name not in METRICS}
+    outcomes |= name_errors(own, METRICS)
     values = {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in outcomes.items()}
     return values, {name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)}
 

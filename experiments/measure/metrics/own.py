@@ -1,8 +1,10 @@
 """The user's own metrics: functions of a run, and the counters and gauges of nodes. A name's end gives the unit."""
 
-from collections.abc import Container
+from collections.abc import Container, Iterable
 from typing import Any
 
+from splitbrain.experiments.measure.checkers.own.errors import METRIC_ERROR
+from splitbrain.experiments.measure.metrics.own_names import MetricNames
 from splitbrain.experiments.measure.metrics.sample import Metric, NoValue, Outcome
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import before_final_wait
@@ -24,6 +26,16 @@ def own_outcomes(recording: Recording, only: Container[str] | None = None) -> di
     outcomes = {name: _value(meter, recording.warm_up_ns) for name, meter in meters_of(timed).items()}
     functions = (name for name in recording.own.metrics if only is None or name in only)
     return outcomes | {name: _of_function(name, recording) for name in functions}
+
+
+def name_errors(own: Iterable[str], built_in: Iterable[str]) -> dict[str, NoValue]:
+    """An error for each own metric whose name collides. Validation can't see a name that the code computes.
+
+    The keys are no names of metrics, so that an error hides no value.
+    """
+    names = MetricNames(built_in)
+    errors = {name: names.take(name, "metric") for name in own}
+    return {f"your metric {name}": NoValue(f"{METRIC_ERROR}: {error}") for name, error in errors.items() if error}
 
 
 def _value(meter: Meter, warm_up_ns: int) -> Outcome:

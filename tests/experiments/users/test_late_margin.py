@@ -1,4 +1,4 @@
-"""`late_margin` and `downtime_ms` take no name that a user's code has."""
+"""`late_margin` takes no name that a user's code has."""
 
 import pytest
 from support.command import splitbrain
@@ -17,15 +17,12 @@ class Mine(Workload, frozen=True):
     def call(self, rng, unique, seen):
         assert {test}
         return Call("write", "k", unique)
-
-def downtime_ms(run):
-    return 42
 """
 
 
-def run(folder, workload, more=""):
+def run(folder, workload):
     text = f"name: margin\nsystem: dynamo\ncluster: {{nodes: 3}}\nduration: 1s\ncheck: []\nworkload: {{{workload}}}\n"
-    (folder / "file.yaml").write_text(text + more)
+    (folder / "file.yaml").write_text(text)
     return splitbrain("run", folder / "file.yaml", store=folder / "runs")
 
 
@@ -44,12 +41,10 @@ def test_a_margin_is_a_time_above_0(margin, tmp_path):
         ("late_margin_ns: DurationNs | None = None", "null", "self.late_margin_ns is None"),
     ],
 )
-def test_a_field_and_a_metric_of_the_user_keep_their_meaning(field, value, test, tmp_path):
+def test_a_field_of_the_user_keeps_its_meaning(field, value, test, tmp_path):
     (tmp_path / "mine.py").write_text(CODE.format(field=field, test=test))
-    said = run(
-        tmp_path, f"use: 'mine.py:Mine', with: {{rate: 20/s, late_margin: {value}}}", "metrics: ['mine.py:downtime_ms']"
-    )
+    said = run(tmp_path, f"use: 'mine.py:Mine', with: {{rate: 20/s, late_margin: {value}}}")
     assert said.code == 0, said.err
     (stored,) = runs(tmp_path / "runs")
     table = load_table(stored)
-    assert (stored.summary.metrics["downtime_ms"], table.downtime_ms(table.groups())) == (42, 0)
+    assert table.downtime_ms(table.groups()) == 0
