@@ -1,6 +1,7 @@
 """The workload of clients: their operations, their rate, and their time-outs."""
 
 import random
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, ClassVar, Literal, NamedTuple
 
@@ -14,6 +15,7 @@ MAX_FINAL_READS = 1_000_000  # of a workload: calls x servers. Validation lists 
 _MAX_ATTEMPTS = 100
 _MAX_BACKOFF = 100
 LOCKING = frozenset(("acquire", "lock"))  # the functions that take a lock
+SURROGATE = re.compile(r"[\ud800-\udfff]")  # a string with one has no UTF-8 form
 
 
 class Call(NamedTuple):
@@ -163,6 +165,18 @@ class Workload(ClientModel, frozen=True):
         rate = self.phases[-1].rate if self.phases else self.rate
         assert rate is not None
         return rate, None
+
+
+def draw_call(workload: Workload, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
+    """A workload's next call. Raises Misuse, which names the workload's method, unless its key can be recorded."""
+    call = workload.call(rng, unique, seen)
+    key = getattr(call, "key", None)
+    if isinstance(key, str) and (key.isascii() or not SURROGATE.search(key)):
+        return call
+    from splitbrain.actors.service_engine import Misuse  # lazy: only a mistake needs it
+
+    remedy = "give Call(function, key, value), with a string of valid Unicode as the key"
+    raise Misuse(f"{type(workload).__name__}.call gives {call!r}; {remedy}", workload.call)
 
 
 def preload_of(workload: Workload) -> int:
