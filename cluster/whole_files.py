@@ -18,6 +18,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
+STANDARD_OUTPUT = Path("/dev/stdout")
 DRAFT = ".part"
 DRAFTS = f".splitbrain-*{DRAFT}"
 """The names of drafts, as a glob. They don't hold the file's name, which may be as long as a name can be."""

@@ -47,6 +47,7 @@ from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.views.exporters.files import write_lines
 from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.output import NOT_OK, OK, Answer, answering, run_label, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 from splitbrain.experiments.views.terminal.run_view import print_broken, print_untested, verdicts_table, word
 
 SHOWN_SKIPS = 5
@@ -85,9 +86,7 @@ GRACE_S = 0.4  # extra time in which a checker can report how far it got
     help="Whether each value is a pair [key value], as in Jepsen's independent tests.",
 )
 @click.option("--lenient", is_flag=True, help="Leave out lines that can't be read, and count them.")
-@click.option(
-    "--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw the first anomaly into this SVG file."
-)
+@click.option("--svg", type=OutputFile(), help="Draw the first anomaly into this SVG file.")
 @click.option(
     "--trust", is_flag=True, help="Execute the Python files that a run names, to check it with its own model."
 )

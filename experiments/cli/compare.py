@@ -41,6 +41,7 @@ from splitbrain.experiments.views.terminal.output import (
     is_json_output,
     store_option,
 )
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that change what is judged
 
@@ -70,7 +71,7 @@ FLAGS = {"every": "--all", "labels": "--labels", "pool": "--pool"}  # those that
     "regression.",
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print Markdown.")
-@click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
+@click.option("--junit", "junit_file", type=OutputFile(), help="Write a JUnit file too.")
 @filter_options
 @store_option
 @answering

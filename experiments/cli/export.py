@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Callable, Container, Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal, NamedTuple, TypeAlias
 
@@ -27,10 +28,12 @@ from splitbrain.experiments.results.store.query import GIVEN, Given, QueryError,
 from splitbrain.experiments.results.store.views import VIEWS
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.views.exporters.exported_tables import guard_table
 from splitbrain.experiments.views.exporters.files import write_lines, writing
 from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, incomplete, is_json_output, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 WRITERS: dict[str, Callable[[Sequence[Operation], Container[int]], Iterator[str]]] = {
     "edn": edn_lines,
@@ -57,8 +60,8 @@ class DesignOptions(NamedTuple):
 @click.option("--sql", metavar="SELECT", help="For csv and parquet: write this query's result, as in `splitbrain sql`.")
 @click.option(
     "--out",
-    type=click.Path(path_type=Path, dir_okay=False),
-    help="The file; edn and jsonl go to standard output without one.",
+    type=OutputFile(),
+    help="The file; - is standard output, where edn and jsonl go by default.",
 )
 @baseline_option
 @metric_option
@@ -92,7 +95,7 @@ def export(
     if to in FORMS:
         _check_table(table, sql)
         if out is None:
-            raise BadRequest(f"--to {to} needs a file: --out FILE")
+            raise BadRequest(f"--to {to} needs a file: --out FILE, or --out - for standard output")
         if table == DESIGNS:
             return _designs(store, names, filters, form=FORMS[to], out=out, options=options)
         return _table(store, names, filters, form=FORMS[to], out=out, table=table, sql=sql)
@@ -152,14 +155,8 @@ def _table(
         given = run_columns(store, selected, for_sheet=form == "csv")
         select += f" LEFT JOIN {GIVEN} USING (folder) ORDER BY runs.rowid"
     left_out: list[str] = []
-    try:
-        with writing(out):
-            refuse = _refuse if names else left_out.append
-            count = write(
-                store, select, out, form=form, runs=selected, warn=omissions.warn, left_out=refuse, given=given
-            )
-    except QueryError as error:
-        raise BadRequest(str(error)) from error
+    refuse = _refuse if names else left_out.append
+    count = _write(store, select, out, form=form, runs=selected, warn=omissions.warn, left_out=refuse, given=given)
     runs = [entry.run for entry in selected if entry.state != "unreadable"]
     return incomplete(_written(out, form, count, runs=runs, omissions=omissions), left_out)
 
@@ -173,13 +170,18 @@ def _designs(
 
     table, warnings = selected_designs(store, names, filters, **options._asdict())
     omissions, given = Omissions(warnings), design_columns(table, for_sheet=form == "csv")
-    try:
-        with writing(out):
-            count = write(store, f"SELECT * FROM {GIVEN}", out, form=form, runs=[], warn=omissions.warn, given=given)
-    except QueryError as error:
-        raise BadRequest(str(error)) from error
+    count = _write(store, f"SELECT * FROM {GIVEN}", out, form=form, runs=[], warn=omissions.warn, given=given)
     runs = [run.origin.run for row in table.rows for run in row.runs]
     return _written(out, form, count, runs=runs, omissions=omissions)
+
+
+def _write(store: Path, select: str, out: Path, *, form: Form, **options: Any) -> int:
+    """As `write`, but it replaces only an export, and raises BadRequest."""
+    try:
+        with writing(out):
+            return write(store, select, out, form=form, check_columns=partial(guard_table, out, form), **options)
+    except QueryError as error:
+        raise BadRequest(str(error)) from error
 
 
 def _written(out: Path, form: Form, count: int, *, runs: list[str], omissions: Omissions) -> Answer:

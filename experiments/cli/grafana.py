@@ -31,6 +31,7 @@ from splitbrain.experiments.views.exporters.receiver import Receiver
 from splitbrain.experiments.views.exporters.remote_write import send_runs
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFolder
 
 TOKEN_VARIABLE = "GRAFANA_TOKEN"
 
@@ -62,7 +63,7 @@ def grafana() -> None:
 )
 @click.option(
     "--out",
-    type=click.Path(path_type=Path, file_okay=False),
+    type=OutputFolder(),
     help="Write dashboards and provisioning files to this folder, instead of to a server.",
 )
 @store_option

@@ -30,11 +30,12 @@ from splitbrain.experiments.views.exporters.result_metrics import result_metrics
 from splitbrain.experiments.views.terminal.durations import option_ns
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, file_or_terminal, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 
 @click.command
 @click.argument("run")
-@click.option("--out", type=click.Path(path_type=Path, dir_okay=False), help="The file; default: standard output.")
+@click.option("--out", type=OutputFile(), help="The file; default: standard output.")
 @click.option("--step", metavar="TIME", help="The time between two samples. Default: 1s, or more for very large runs.")
 @store_option
 @answering

@@ -36,11 +36,11 @@ from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.exporters.guard import REPORT, guard_output
 from splitbrain.experiments.views.report.comparison_page import PageOptions
 from splitbrain.experiments.views.report.page import Page
-from splitbrain.experiments.views.terminal.output import Answer, answering, is_json_output, store_option
+from splitbrain.experiments.views.terminal.output import Answer, answering, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
 SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
-STANDARD_OUTPUT = Path("/dev/stdout")
 
 
 class _Subject(NamedTuple):
@@ -59,7 +59,7 @@ class _Subject(NamedTuple):
 @click.option(
     "-o",
     "--out",
-    type=click.Path(path_type=Path, dir_okay=False),
+    type=OutputFile(),
     help="Write the report to this file; - is standard output.",
 )
 @click.option("--open", "show", is_flag=True, help="Open the report in the browser.")
@@ -91,10 +91,6 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last-group~1 @last-group
     splitbrain report --since 7d --sort -availability
     """
-    if out == Path("-"):
-        if is_json_output():
-            raise BadRequest("-o - and --json both write to standard output; name a file, or leave --json out")
-        out = STANDARD_OUTPUT
     guard_output(out, "html", inputs=names)
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
     sort = chosen.get("sort", ())
@@ -171,8 +167,6 @@ def _written(
         webbrowser.open(path.as_uri())
 
     def view(console: Console) -> None:
-        if path == STANDARD_OUTPUT:  # these lines would become part of the page, which names the lost runs itself
-            return
         console.print(f"report: {near(path)}", soft_wrap=True)
         for line in lost:
             console.print(f"lost: {line}", soft_wrap=True)

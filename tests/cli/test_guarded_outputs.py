@@ -8,8 +8,10 @@ import shutil
 from collections.abc import Iterator
 from itertools import permutations
 from pathlib import Path
+from typing import Any
 
 import click
+import duckdb
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -18,11 +20,13 @@ from support.command import ROOT, SMALL, refused, splitbrain, write
 from splitbrain import BadRequest
 from splitbrain.cluster.models.capacity import Capacity, MachineModel, write_capacity
 from splitbrain.experiments.cli import cli
+from splitbrain.experiments.cli.export import TABLES
 from splitbrain.experiments.define.spec.catalogue import CATALOG
 from splitbrain.experiments.tools.learn.teaching import answer
 from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.exporters.output_formats import FORMATS
 from splitbrain.experiments.views.notebook.plots import spread
+from splitbrain.experiments.views.terminal.output_paths import OutputFile, OutputFolder
 
 SHORT = SMALL.replace("3s", "300ms").replace("warm_up: 1s", "warm_up: 0s").replace("chaos:", "record: messages\n#")
 STALE_READ = "client,f,value,call,return\n1,write,1,1,2\n1,write,2,3,4\n2,read,1,5,6\n"
@@ -101,13 +105,15 @@ def contents(folder: Path) -> dict[Path, bytes]:
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file() and ".index" not in path.parts}
 
 
-def path_parameters(command: click.Command, names: tuple[str, ...] = ()) -> Iterator[str]:
+def path_parameters(
+    command: click.Command, names: tuple[str, ...] = (), *, kind: Any = click.Path | click.File
+) -> Iterator[str]:
     for parameter in command.params:
-        if isinstance(parameter.type, click.Path | click.File) and parameter.name != "store":
+        if isinstance(parameter.type, kind) and parameter.name != "store":
             yield " ".join((*names, parameter.name))
     if isinstance(command, click.Group):
         for name in command.list_commands(None):
-            yield from path_parameters(command.get_command(None, name), (*names, name))
+            yield from path_parameters(command.get_command(None, name), (*names, name), kind=kind)
 
 
 def test_each_path_of_a_command_is_an_input_or_an_output_that_is_tested_here() -> None:
@@ -223,6 +229,56 @@ def test_another_formats_ending_is_refused(form: str, name: str, remedy: str, pr
 def test_a_name_that_promises_no_format_suits_each(name: str, tmp_path: Path) -> None:
     for form in FORMATS:
         guard_output(tmp_path / name, form)
+
+
+@pytest.mark.parametrize(
+    ("form", "text"),
+    [
+        ("csv", "from,us,eu\nus,1,80\neu,80,1\n"),
+        ("csv", STALE_READ),
+        ("edn", "{:process 0, :type :invoke, :f :read, :value nil}\n"),
+        ("jsonl", '{"client":1,"f":"read","value":1,"call":1,"return":2}\n'),
+        ("openmetrics", "# TYPE up gauge\nup 1\n"),
+    ],
+)
+def test_an_export_does_not_replace_the_users_file_of_its_format(form: str, text: str, project: Path) -> None:
+    mine = write(project, text, f"mine{FORMATS[form].endings[0]}")
+    assert "is not written" in refused(splitbrain(*COMMAND_OF_FORMAT[form].split(), mine))
+    assert mine.read_text() == text
+
+
+@pytest.mark.costly
+@pytest.mark.parametrize("form", ["csv", "parquet"])
+def test_a_table_replaces_an_exported_table_or_the_result_of_the_same_query(form: str, project: Path) -> None:
+    def code(*options: str) -> int:
+        return splitbrain("export", "--to", form, "--out", f"out.{form}", *options).code
+
+    select = """SELECT 1 AS "=a,b", 2 AS c, 3 AS c; -- a comment"""
+    assert [code("--table", table) for table in TABLES] == [0] * len(TABLES)
+    assert [code("--sql", select), code("--sql", select)] == [0, 0]
+    duckdb.execute(f"COPY (SELECT 1 AS mine) TO '{project}/out.{form}'")
+    before = Path(f"out.{form}").read_bytes()
+    assert [code("--sql", select), code("--table", "runs")] == [2, 2]
+    assert Path(f"out.{form}").read_bytes() == before
+
+
+@pytest.mark.costly
+@pytest.mark.parametrize(("form", "line"), [*COMMAND_OF_FORMAT.items(), ("junit", "run small.yaml --junit")])
+def test_a_dash_is_standard_output(form: str, line: str, project: Path, capfdbinary: pytest.CaptureFixture) -> None:
+    said = splitbrain(*line.split(), "-")
+    written = capfdbinary.readouterr().out.decode(errors="replace")
+    assert FORMATS[form].recognises(written, "")
+    assert (said.out, Path("-").exists()) == ("", False)
+    assert "--json" in splitbrain(*line.split(), "-", "--json").document["error"]
+
+
+@pytest.mark.parametrize("line", [line for line, name in OUTPUTS.values() if name != "out"])
+def test_a_dash_is_no_folder(line: str, project: Path) -> None:
+    assert "name a folder" in refused(splitbrain(*line.split()[:-1], "-"))
+
+
+def test_every_output_knows_the_dash() -> None:
+    assert set(path_parameters(cli, kind=OutputFile | OutputFolder)) == OUTPUTS.keys()
 
 
 def test_a_plot_replaces_only_a_picture(tmp_path: Path) -> None:

@@ -8,14 +8,16 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.cluster.models.capacity import write_capacity
+from splitbrain.cluster.whole_files import STANDARD_OUTPUT
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.files import writing
 from splitbrain.experiments.views.exporters.guard import guard_output
 from splitbrain.experiments.views.terminal.output import Answer, answering, console, plain_table
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 
 @click.command
-@click.argument("file", type=click.Path(path_type=Path), default=Path("machine.yaml"))
+@click.argument("file", type=OutputFile(), default=Path("machine.yaml"))
 @answering
 def calibrate(file: Path) -> Answer:
     """Measure what messages, handlers and syncs cost on this machine, and write that to FILE (machine.yaml).
@@ -26,13 +28,14 @@ def calibrate(file: Path) -> Answer:
     splitbrain calibrate machine.yaml
     splitbrain run leader-election --set cluster.capacity=machine.yaml
     """
-    if file.is_dir() or not file.absolute().parent.is_dir():
+    folder = Path.cwd() if file == STANDARD_OUTPUT else file.absolute().parent  # its disk is measured
+    if not folder.is_dir():
         raise BadRequest(f"{file} can't be written: name a file in an existing folder")
     guard_output(file, "capacity")
     from splitbrain.benchmarks.calibration import measure, times_by_name
 
     stderr = console(sys.stderr)
-    capacity = measure(lambda line: stderr.print(line, soft_wrap=True), file.absolute().parent)
+    capacity = measure(lambda line: stderr.print(line, soft_wrap=True), folder)
     with writing(file):
         write_capacity(file, capacity)
 

@@ -34,6 +34,7 @@ from splitbrain.experiments.views.terminal.output import (
     resource_error,
     store_option,
 )
+from splitbrain.experiments.views.terminal.output_paths import OutputFolder
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 COURSE = "Write a course to this folder: an HTML chapter for each claim, with charts of its runs."
@@ -47,7 +48,7 @@ FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 @click.option(
     "--full", is_flag=True, help="Run every experiment and variant of each claim with 8 seeds. This takes hours."
 )
-@click.option("--report", metavar="FOLDER", type=click.Path(path_type=Path, file_okay=False), help=COURSE)
+@click.option("--report", metavar="FOLDER", type=OutputFolder(), help=COURSE)
 @store_option
 @answering
 def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, report: Path | None, store: Path) -> Answer:

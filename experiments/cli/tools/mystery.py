@@ -29,6 +29,7 @@ from splitbrain.experiments.views.terminal.output import (
     experiments_like,
     store_option,
 )
+from splitbrain.experiments.views.terminal.output_paths import OutputFolder
 from splitbrain.experiments.views.terminal.whole_number import WholeNumber
 
 HIDDEN = ("hints", "answers")
@@ -52,7 +53,7 @@ LAST = "last"
 @click.option("--answer", metavar="SUSPECT", help="Check an answer: exit code 0 if it is right, 1 if it is not.")
 @click.option("--reveal", is_flag=True, help="Show the mistake.")
 @click.option("--mutant", help="A faulty class of your own, path/to/file.py:ClassName, or one of `list mutants`.")
-@click.option("--out", type=click.Path(path_type=Path), metavar="FOLDER", help="Write a new mystery here.")
+@click.option("--out", type=OutputFolder(), metavar="FOLDER", help="Write a new mystery here.")
 @store_option
 @answering
 def mystery_command(

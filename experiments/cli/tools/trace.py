@@ -25,6 +25,7 @@ from splitbrain.experiments.views.exporters.spans import TraceItem, check_record
 from splitbrain.experiments.views.terminal.durations import option_ns
 from splitbrain.experiments.views.terminal.omissions import Omissions
 from splitbrain.experiments.views.terminal.output import Answer, answering, file_or_terminal, store_option
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 FORMATS = ("chrome", "otlp")
 SUFFIXES = {"chrome": ".json", "otlp": ".jsonl"}
@@ -35,7 +36,7 @@ SUFFIXES = {"chrome": ".json", "otlp": ".jsonl"}
 @click.option("--to", "form", type=click.Choice(FORMATS), default="chrome", show_default=True, help="The format.")
 @click.option(
     "--out",
-    type=click.Path(path_type=Path, dir_okay=False),
+    type=OutputFile(),
     help="The file; default: standard output, or trace-RUN.json if that is a terminal.",
 )
 @click.option("--from", "begin", metavar="TIME", help="Leave out events before this time of the run, such as 10s.")

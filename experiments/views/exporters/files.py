@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from splitbrain.cluster.whole_files import write_output
+from splitbrain.cluster.whole_files import STANDARD_OUTPUT, write_output
 from splitbrain.experiments.text.bad_request import BadRequest
 
 
@@ -20,4 +20,6 @@ def writing(path: Path) -> Iterator[None]:
     try:
         yield
     except OSError as error:
+        if isinstance(error, BrokenPipeError) and path == STANDARD_OUTPUT:  # a reader such as `head` needs no message
+            raise
         raise BadRequest(f"{path} can't be written: {error.strerror or error}") from error

@@ -1,7 +1,7 @@
 """Refuses an output that would destroy something. Every command and function calls it before its slow work.
 
 An output may replace only an empty file, or one of its own format. No format is that of an experiment file, so none is
-ever replaced.
+ever replaced. A table must also pass `exported_tables.guard_table`, once its columns are known.
 """
 
 import os
@@ -14,7 +14,7 @@ from splitbrain.experiments.results.store.checksums import CHECKSUMS
 from splitbrain.experiments.results.store.description import SUMMARY, is_run_folder
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.exporters.files import writing
-from splitbrain.experiments.views.exporters.output_formats import FORMATS, KNOWN_ENDINGS, START_BYTES, Format
+from splitbrain.experiments.views.exporters.output_formats import FORMATS, KNOWN_ENDINGS, Format, start_of
 
 REPORT = "report.html"  # a run's page, which is the only output in its folder
 
@@ -64,8 +64,7 @@ def _is_stored_run(folder: Path) -> bool:
 def _why_other_content(target: Path, form: Format) -> str | None:
     if not target.exists():
         return None
-    with target.open("rb") as file:
-        start = file.read(START_BYTES).decode("utf-8-sig", errors="replace")
+    start = start_of(target)
     if not start or form.recognises(start, target.suffix.lower()):
         return None
     return f"it exists and is not {form.title}; choose another name, or delete it"

@@ -7,6 +7,7 @@ import csv
 import io
 import re
 from collections.abc import Callable
+from pathlib import Path
 from typing import NamedTuple
 
 START_BYTES = 1 << 16  # of a file, by which its format is recognised
@@ -20,6 +21,12 @@ class Format(NamedTuple):
     title: str
     endings: tuple[str, ...]  # that suit it, the usual one first
     recognises: Callable[[str, str], bool]  # a file, by its start and its ending
+
+
+def start_of(path: Path) -> str:
+    """The start of a file as text, whatever it holds. Raises OSError."""
+    with path.open("rb") as file:
+        return file.read(START_BYTES).decode("utf-8-sig", errors="replace")
 
 
 def _begins(pattern: str) -> Callable[[str, str], bool]:
@@ -43,6 +50,9 @@ def _is_csv(start: str, ending: str) -> bool:
     return all(len(row) == len(header) for row in rows[:-1])  # the last one may be cut off
 
 
+# Histories that other tools wrote may begin alike, so these patterns describe the whole first line of an export.
+EXPORTED_EDN = r"\{:process -?\d+, :type :invoke, :f .*, :time \d+(, :final\? true)?\}\n"
+EXPORTED_JSON_LINES = r'\{"client":-?\d+,"f":".*,"call":\d+,.*"type":"'
 JSON_LINES = (".jsonl", ".ndjson", ".json")
 YAML = (".yaml", ".yml")
 FORMATS = {
@@ -52,12 +62,12 @@ FORMATS = {
     "svg": Format("SVG", (".svg", ".xml", ".html", ".htm"), _begins(f"{XML_DECLARATION}<svg")),
     "csv": Format("CSV", (".csv",), _is_csv),
     "parquet": Format("Parquet", (".parquet",), _begins("PAR1")),
-    "edn": Format("a history in EDN", (".edn",), _begins(r"\{:process ")),
-    "jsonl": Format("a history in JSON Lines", JSON_LINES, _begins(r'\{"client":')),
+    "edn": Format("an exported history in EDN", (".edn",), _begins(EXPORTED_EDN)),
+    "jsonl": Format("an exported history in JSON Lines", JSON_LINES, _begins(EXPORTED_JSON_LINES)),
     "chrome": Format("a trace for Chrome", (".json",), _begins(r'\{"displayTimeUnit":')),
     "otlp": Format("a trace in OTLP", JSON_LINES, _begins(r'\{"resourceSpans":')),
     "junit": Format("JUnit XML", (".xml",), _begins(f"{XML_DECLARATION}<testsuite")),
-    "openmetrics": Format("OpenMetrics", (".om",), _begins("# (TYPE|EOF)")),
+    "openmetrics": Format("an export in OpenMetrics", (".om",), _begins("# (TYPE splitbrain_|EOF)")),
     "capacity": Format("a capacity profile", YAML, _has_keys("fsync_ns", "costs")),
     "answer": Format("the answer of a mystery", YAML, _has_keys("answers", "mutant")),
     "dashboard": Format("a dashboard", (".json",), _begins(r'(?s)\{.*"(panels|schemaVersion)":')),

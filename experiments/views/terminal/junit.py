@@ -4,14 +4,16 @@ The file has a failure or an error exactly if the command's exit code is not 0.
 """
 
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from functools import wraps
 from pathlib import Path
 from typing import Any
 
 import click
 
-from splitbrain.cluster.whole_files import write_output
-from splitbrain.experiments.views.terminal.output import OK, Answer, Case, Command, answer_of, refusal
+from splitbrain.cluster.whole_files import STANDARD_OUTPUT, write_output
+from splitbrain.experiments.views.terminal.output import OK, Answer, Case, Command, answer_of, refusal, stdout_to_stderr
+from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 
 def junit_option(command: Command) -> Callable[..., Answer]:
@@ -31,7 +33,8 @@ def junit_option(command: Command) -> Callable[..., Answer]:
         from splitbrain.experiments.results.store.output_files import named_outputs  # lazy: only with --junit
 
         named_outputs.add(junit.absolute())
-        answer = answer_of(command, options)
+        with stdout_to_stderr() if junit == STANDARD_OUTPUT else nullcontext():  # the user's code may print
+            answer = answer_of(command, options)
         try:
             write_output(junit, [xml_of(Path(options["file"]).stem, _cases_of(answer))])
         except OSError as error:
@@ -40,7 +43,7 @@ def junit_option(command: Command) -> Callable[..., Answer]:
         return answer
 
     text = "Also write the result as JUnit XML, for CI."
-    return click.option("--junit", type=click.Path(path_type=Path, dir_okay=False), metavar="FILE", help=text)(body)
+    return click.option("--junit", type=OutputFile(), metavar="FILE", help=text)(body)
 
 
 def _not_written(path: Path, error: OSError) -> Answer:

@@ -1,6 +1,7 @@
 """What all commands share: `--json`, errors and exit codes.
 
 With `--json` one document goes to standard output and nothing else, whatever libraries and child processes print.
+If an output file is `-`, that file goes there, and the view to standard error.
 Errors in the input, in the store and in the fabric become a message and an exit code; a bug keeps its traceback.
 """
 
@@ -20,6 +21,7 @@ import msgspec
 from click.shell_completion import CompletionItem
 
 from splitbrain.cluster.failures import FabricError, OutsideWrite
+from splitbrain.cluster.whole_files import STANDARD_OUTPUT
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.catalogue import experiment_file, names_of_experiments
 from splitbrain.experiments.results.store import StoreError
@@ -68,14 +70,18 @@ def answering(command: Command) -> Callable[..., None]:
 
     @wraps(command)
     def body(*, as_json: bool, **options: Any) -> None:
-        with _stdout_to_stderr() if as_json else nullcontext():
-            answer = answer_of(command, options)
+        has_file_on_stdout = STANDARD_OUTPUT in options.values()
+        with stdout_to_stderr() if as_json else nullcontext():
+            if as_json and has_file_on_stdout:
+                answer = refusal(["- and --json both write to standard output; name a file, or leave --json out"])
+            else:
+                answer = answer_of(command, options)
         try:
             if as_json:
                 sys.stdout.write(to_text(answer.document))
                 sys.stdout.flush()
             else:
-                answer.view(console(sys.stdout))
+                answer.view(console(sys.stderr if has_file_on_stdout else sys.stdout))
         except BrokenPipeError:  # a reader such as `head` has seen enough, which changes no result
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         sys.exit(answer.code)
@@ -250,7 +256,7 @@ def _silent(_: Console) -> None:
 
 
 @contextmanager
-def _stdout_to_stderr() -> Iterator[None]:
+def stdout_to_stderr() -> Iterator[None]:
     """Redirect standard output to standard error, for this process and its children."""
     stdout, sys.stdout = sys.stdout, sys.stderr
     stdout.flush()
