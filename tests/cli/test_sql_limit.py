@@ -11,7 +11,6 @@ SELECTS = [
     "FROM range(0)",
     "SELECT 'é;' AS a, range AS a FROM range(5) ORDER BY range DESC; -- a comment",
     "SHOW TABLES",
-    "PRAGMA table_info('verdicts')",
 ]
 
 

@@ -3,7 +3,13 @@
 import pytest
 from support.command import refused, splitbrain, write
 
-EXPERIMENT = "{name: keys, system: raft, cluster: {nodes: 1}, workload: {use: 'own.py:Own'}, check: [linearizable]}"
+EXPERIMENT = """name: keys
+system: raft
+cluster: {nodes: 1}
+workload: {use: 'own.py:Own'}
+duration: 1s
+check: [linearizable]
+"""
 WORKLOAD = """from splitbrain.nodes import Call, Workload
 class Own(Workload, frozen=True):
     functions = ("read", "write")

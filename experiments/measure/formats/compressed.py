@@ -8,15 +8,22 @@ import bz2
 import gzip
 import io
 import lzma
+import zlib
 from collections.abc import Callable
 from functools import partial
 from typing import Any, TypeAlias
 
-from splitbrain.experiments.measure.formats.errors import HistoryError
-
 BLOCK_BYTES = 1 << 16
 
 Decompressor: TypeAlias = bz2.BZ2Decompressor | lzma.LZMADecompressor
+
+
+class DamagedStream(Exception):
+    """A stream can't be decompressed. It is no HistoryError, which a lenient reader would skip."""
+
+
+DAMAGE = (DamagedStream, EOFError, zlib.error, gzip.BadGzipFile)
+"""What the readers raise for a file that is damaged or cut off."""
 
 
 class Streams:
@@ -27,12 +34,12 @@ class Streams:
         self._decompressor = new_decompressor()
 
     def read(self, size: int = BLOCK_BYTES, /) -> bytes:
-        """Up to `size` bytes, and none only at the end. Raises HistoryError, and the file's OSError."""
-        while (compressed := self._next_input()) is not None:
+        """Up to `size` bytes, and none only at the end. Raises DamagedStream, and the file's OSError."""
+        while size and (compressed := self._next_input()) is not None:
             try:
                 content = self._decompressor.decompress(compressed, size)
             except (OSError, lzma.LZMAError) as error:  # bz2 has no exception of its own
-                raise damaged(error) from error
+                raise DamagedStream(error) from error
             if content:
                 return content
         return b""
@@ -49,13 +56,8 @@ class Streams:
         if not self._decompressor.needs_input:
             return b""
         if not (block := self._file.read(BLOCK_BYTES)):
-            raise damaged("it ends in the middle of a stream")
+            raise DamagedStream("it ends in the middle of a stream")
         return block
-
-
-def damaged(reason: object) -> HistoryError:
-    """The error for a compressed file that can't be read to its end."""
-    return HistoryError(f"it is packed, and damaged or cut off: {reason}")
 
 
 READERS: dict[bytes, Callable[[Any], Any]] = {

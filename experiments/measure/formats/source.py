@@ -1,17 +1,15 @@
 """Opens a history from a file, a pipe or standard input, decompresses it, and decodes it."""
 
-import gzip
 import io
 import json
 import re
 import sys
-import zlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO, cast
 
-from splitbrain.experiments.measure.formats.compressed import READERS, damaged
+from splitbrain.experiments.measure.formats.compressed import DAMAGE, READERS
 from splitbrain.experiments.measure.formats.errors import HistoryError
 from splitbrain.experiments.measure.formats.lines import KEEP_BYTES, chunks
 from splitbrain.experiments.measure.formats.values import DEEPEST, TOO_DEEP
@@ -75,8 +73,8 @@ def opened(path: Path | BinaryIO) -> Iterator[Source[str]]:
     file = sys.stdin.buffer if is_stdin else path.open("rb") if isinstance(path, Path) else path
     try:
         yield decoded(file)
-    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
-        raise damaged(error) from error
+    except DAMAGE as error:
+        raise HistoryError(f"it is packed, and damaged or cut off: {error}") from error
     except RecursionError as error:  # a decoder accepted a value that is too deep to be compared or printed
         raise HistoryError(f"a value is {TOO_DEEP}") from error
     except UnicodeDecodeError as error:
