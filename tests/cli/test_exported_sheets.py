@@ -32,7 +32,9 @@ def exported(store, *arguments):
     said = splitbrain("export", *arguments, "--to", "csv", "--out", out, store=store)
     assert said.code == 0, said
     with out.open(newline="") as file:
-        return list(csv.DictReader(file))
+        rows = list(csv.DictReader(file))
+    out.unlink()  # the result of one query is not replaced by that of another
+    return rows
 
 
 @pytest.mark.costly

@@ -6,9 +6,7 @@ somewhere else can harm nothing.
 
 import errno
 import os
-import re
 import sys
-from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
@@ -27,7 +25,9 @@ from splitbrain.experiments.results.store.description import SUMMARY, ShortSumma
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import read_run, read_summary
 from splitbrain.experiments.results.store.index import Entry, entries, with_todays_metrics
+from splitbrain.experiments.results.store.metric_columns import metric_columns
 from splitbrain.experiments.results.store.naming import some
+from splitbrain.experiments.results.store.query_text import tables_in, without_semicolon
 from splitbrain.experiments.results.store.record_files import RecordFiles, Warn, with_unique_ids
 from splitbrain.experiments.results.store.sheet_texts import quoted_name, without_formulas
 from splitbrain.experiments.results.store.views import METRICS, RUNS, SETTINGS, VERDICTS, VIEWS
@@ -52,7 +52,6 @@ Flags: TypeAlias = Mapping[str, Mapping[str, bool | None]]  # further columns of
 Table: TypeAlias = tuple[dict[str, str], dict[str, list[Any]]]  # the type and the values of each column, by its name
 Given: TypeAlias = Sequence[tuple[str, str, Sequence[Any]]]  # the name, the type and the values of each column
 GIVEN = "given_columns"  # the table that has them
-LISTS_TABLES = re.compile(r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE)  # such a query needs all
 
 
 class QueryError(Exception):
@@ -115,19 +114,10 @@ def query(
         if cursor.fetchone() is None:
             return Rows(names, kinds, fetched)
         cursor.abort()
-        ((count,),) = connection.sql(_without_semicolon(sql)).aggregate("count(*)").fetchall()
+        ((count,),) = connection.sql(without_semicolon(sql)).aggregate("count(*)").fetchall()
         return Rows(names, kinds, fetched, unfetched=max(1, count - most_rows))  # a random sample may be smaller now
 
     return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn, flags=flags)
-
-
-def _without_semicolon(sql: str) -> str:
-    """A single statement as it can stand in parentheses, followed by a line feed."""
-    text = bytearray(sql.encode())
-    for offset, kind in duckdb.tokenize(sql):
-        if text[offset : offset + 1] == b";" and kind == duckdb.token_type.operator:
-            text[offset] = ord(" ")
-    return text.decode()
 
 
 def _warn_of_doubles(connection: duckdb.DuckDBPyConnection, sql: str, warn: Warn) -> None:
@@ -159,7 +149,7 @@ def write(
     options = "FORMAT csv, HEADER" if form == "csv" else "FORMAT parquet, COMPRESSION zstd"
 
     def copied(connection: duckdb.DuckDBPyConnection) -> int:
-        inner = _without_semicolon(sql)
+        inner = without_semicolon(sql)
         if form == "parquet":
             _warn_of_doubles(connection, inner, warn)
         rows = without_formulas(connection, inner, warn) if form == "csv" else inner
@@ -270,19 +260,12 @@ def _explained(error: duckdb.Error) -> str:
 
 def reads_metrics(sql: str) -> bool:
     """Whether a query may read a table that has metrics."""
-    return not _tables_in(sql).isdisjoint(("runs", "metrics"))
-
-
-def _tables_in(sql: str) -> set[str]:
-    """The tables that a query may read."""
-    if LISTS_TABLES.search(sql):
-        return set(VIEWS)
-    return VIEWS.keys() & {word.lower() for word in re.findall(r"\w+", sql)}
+    return not tables_in(sql).isdisjoint(("runs", "metrics"))
 
 
 def _create_tables(connection: duckdb.DuckDBPyConnection, scope: QueryScope, sql: str, may_write: Path | None) -> None:
     """Create the tables that a query names, then turn off external access and lock the configuration."""
-    needed = _tables_in(sql)
+    needed = tables_in(sql)
     for name, make in TABLES.items():
         if name in needed:
             _table(connection, name, *make(scope))
@@ -349,36 +332,12 @@ def _runs(scope: QueryScope) -> Table:
     columns["tags"] = [to_json(list(entry.tags)) for entry in runs]
     columns["params"] = [to_json({path: str(value) for path, value in entry.params.items()}) for entry in runs]
     kinds = {name: column.kind for name, column in RUNS.items()}
-    for metric, values in _metric_columns(runs).items():
-        kinds[metric], columns[metric] = "DOUBLE", values
+    for metric, numbers in metric_columns([entry.metrics for entry in runs]).items():
+        kinds[metric], columns[metric] = "DOUBLE", numbers
     for name, values in scope.flags.items():
         kinds[name] = "BOOLEAN"
         columns[name] = [values.get(entry.folder) for entry in runs]
     return kinds, columns
-
-
-def _metric_columns(runs: Sequence[Entry]) -> dict[str, list[float | None]]:
-    """The values of each metric. SQL ignores letter case, so `Hits` of one run and `hits` of another are one column.
-
-    Earlier releases stored metrics whose names collide. The value of such a metric is only in the table `metrics`.
-    """
-    spellings: dict[str, list[str]] = defaultdict(list)
-    for name in sorted({name for entry in runs for name in entry.metrics}):
-        key = name.lower()
-        if key not in RUNS and (name == key or not _is_built_in(key)):
-            spellings[key].append(name)
-    return {names[0]: [_only_value(entry.metrics, names) for entry in runs] for names in spellings.values()}
-
-
-def _is_built_in(metric: str) -> bool:
-    from splitbrain.experiments.measure import metrics  # lazy: few names have capital letters
-
-    return metric in metrics.METRICS
-
-
-def _only_value(metrics: Mapping[str, float], names: Sequence[str]) -> float | None:
-    values = [metrics[name] for name in names if name in metrics]
-    return values[0] if len(values) == 1 else None
 
 
 def _summaries(scope: QueryScope, *, corrects: bool = False) -> Iterator[tuple[str, ShortSummary]]:

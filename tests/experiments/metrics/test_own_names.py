@@ -1,7 +1,5 @@
 """A user's metric can't take a name of ours or of another metric, and runs that were stored with one still open."""
 
-from types import SimpleNamespace
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -10,8 +8,9 @@ from support.stores.listing import runs
 
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.own_names import MetricNames
-from splitbrain.experiments.results.store import load_recording, query
+from splitbrain.experiments.results.store import load_recording
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS
+from splitbrain.experiments.results.store.metric_columns import metric_columns
 from splitbrain.experiments.results.store.once_free_names import ONCE_FREE_NAMES, measure_stored
 from splitbrain.experiments.results.store.views import RUNS
 
@@ -80,5 +79,4 @@ def test_the_names_that_were_free_are_built_in():
 
 def test_a_column_of_stored_runs_never_has_the_value_of_another_name():
     stored = [{"Hits": 1}, {"hits": 2}, {"Hits": 3, "hits": 4}, {"Messages": 5, "Failed": 6, "failed": 7}]
-    columns = query._metric_columns([SimpleNamespace(metrics=metrics) for metrics in stored])
-    assert columns == {"Hits": [1, 2, None, None], "failed": [None, None, None, 7]}
+    assert metric_columns(stored) == {"Hits": [1, 2, None, None], "failed": [None, None, None, 7]}
