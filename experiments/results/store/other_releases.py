@@ -12,13 +12,14 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from splitbrain.experiments.measure.metric_name import MetricName
-from splitbrain.experiments.measure.metrics import METRICS, RESERVED, measure_with_reasons, storable
+from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.reading import LOSSES
 from splitbrain.experiments.measure.metrics.users import DOWNTIME, IS_BOUND
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS, STARTS_OF_QUERIES
 from splitbrain.experiments.results.store.description import METRICS_VERSION
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import StoredRun, read_run
+from splitbrain.experiments.results.store.once_free_names import measure_stored
 from splitbrain.experiments.results.store.origin import ENGINE, versions
 from splitbrain.experiments.results.store.summary import Summary
 
@@ -29,7 +30,7 @@ CORRECTED = (
     "longest_outage_ms",
     "stale_reads_share",
     "stale_age_max_ms",
-    *(name for name in LOSSES if name in RESERVED),  # a stored value with any other name is the user's own
+    *LOSSES,
     "writes_lost_is_bound",
 )
 """The metrics that had another definition before METRICS_VERSION. A metric that is merely new needs no entry."""
@@ -119,8 +120,7 @@ def _measure(folder: Path) -> Measured:
     if was_stopped and not recording.history:
         return Measured({}, {})
     with as_damage(folder):  # a long run's events are read only now
-        measured, no_value = measure_with_reasons(recording)
-    metrics = storable(measured)
+        metrics, no_value = measure_stored(recording)
     if was_stopped and not recording.traffic.sent:
         metrics = {name: value for name, value in metrics.items() if not name.startswith(OF_TRAFFIC)}
     return Measured(metrics, no_value)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from splitbrain.actors.client import ClientSettings
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import MS
-from splitbrain.actors.workload import Call
+from splitbrain.actors.workload import Call, draw_call
 from splitbrain.chaos.fault import Effect
 from splitbrain.cluster.fabric import SharedState
 from splitbrain.cluster.order_steps import OrderStep
@@ -27,7 +27,7 @@ from splitbrain.experiments.define.spec.own_invariants import checks_on_simulato
 from splitbrain.experiments.define.spec.parts import kind_in
 from splitbrain.experiments.define.spec.points import combinations, variant_names
 from splitbrain.experiments.define.spec.products import pasted
-from splitbrain.experiments.define.spec.systems import CheckedTolerance
+from splitbrain.experiments.define.spec.systems import CheckedTolerance, user_code_error
 from splitbrain.experiments.define.spec.warning_table import about_system
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -226,7 +226,10 @@ def _choices(
             yield Choice(client, None)
             continue
         rng = stream(seed, "explore", pool.name, number)
-        drawn = [pool.workload.call(rng, number, {}) for _ in range(SAMPLED_CALLS)]
+        try:
+            drawn = [draw_call(pool.workload, rng, number, {}) for _ in range(SAMPLED_CALLS)]
+        except Exception as error:
+            raise user_code_error(error, "") or error from None
         for function in sorted({call.function for call in drawn}):
             alike = (call for call in drawn if call.function == function)
             yield Choice(client, min(alike, key=lambda call: (-recency.get(call.key, 0), call.key)))
