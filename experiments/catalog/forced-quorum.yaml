@@ -13,6 +13,7 @@ workload: # many keys: if n4 or n5 led, it has taken writes that nobody confirme
 duration: 20s
 warm_up: 2s
 seed: 1
+final: {} # only final reads show which writes are lost
 chaos:
   - {at: 4s, partition: {isolate: [n4, n5]}, for: 4s} # they miss what the others commit ...
   - {at: 7900ms, crash: {nodes: [n1, n2, n3]}} # ... and the others never come back

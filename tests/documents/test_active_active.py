@@ -28,6 +28,7 @@ def test_a_merge_by_intersection_loses_items_and_restores_none(tmp_path: Path) -
         "services": {"store": store},
         "workload": {"carts": {"clients": 30, "rate": "60/s", "removes": "20%", "settle": "3s"}},
         "duration": "15s",
+        "final": {},
     }
     (run,) = splitbrain.run(document, store=tmp_path).runs
     assert run.metrics["items_lost"] >= 1

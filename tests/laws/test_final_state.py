@@ -41,6 +41,7 @@ max_affected: all
 chaos:
   - {at: 2s, for: 6s, partition: {between: [log1, [log2, log3]]}}
   - {at: 4s, for: 4s, partition: {between: [log1, keeper]}}
+final: {}
 """
 FINAL_READS = """
     SELECT key, result FROM history JOIN events ON kind = 'FinalReadSent' AND (fields->>'process') = process::VARCHAR

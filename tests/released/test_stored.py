@@ -22,7 +22,8 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.define.plan.code_digest import syntax_of
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.finding_header import header_of
-from splitbrain.experiments.measure.checkers.table import judges_losses
+from splitbrain.experiments.measure.checkers.table import needs_final_reads
+from splitbrain.experiments.measure.metrics import METRICS, metric_definition
 from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.store.user_code import kept_code
 
@@ -53,8 +54,7 @@ WITHOUT_SERVERS = ("8c98307", "d2d33dd", "3bfab59")
 """Releases whose histories lack the column `server`."""
 REDEFINED = (
     *("failed", "unanswered", "availability", "longest_outage_ms"),
-    *("writes_lost", "writes_lost_is_bound", "writes_missing"),
-    *("lost_messages", "undelivered_messages", "events_lost", "items_lost"),
+    *(name for name, metric in METRICS.items() if metric.needs_final_reads),
 )
 """The metrics whose stored values give way to today's."""
 OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
@@ -180,6 +180,8 @@ def test_a_run_is_read_whole(folder, expected, tmp_path):
     changed = {name.partition("[")[0] for name, _ in stored.items() - run.metrics.items()}
     keeps_last_write = any(service.keeps_last_write for service in recording.known_of.values())
     assert changed <= {*REDEFINED, *(OF_STALE_READS if keeps_last_write else ())}
+    if run.stored.plan.final is None:
+        assert not [name for name in run.metrics if metric_definition(name).needs_final_reads]
 
 
 @pytest.mark.parametrize("folder", [case.values[0] for case in EXPECTED], ids=lambda folder: folder.name)
@@ -208,7 +210,7 @@ def test_a_run_is_judged_again(folder, expected):
     expected = {"verdicts": expected["verdicts"] | CORRECTED.get(folder.name.rpartition("-")[2], {})}
     if run.stored.plan.final is None:  # without final reads, a check of losses can't pass
         passed = [name for name, valid in expected["verdicts"].items() if valid is True]
-        expected["verdicts"] |= dict.fromkeys(filter(judges_losses, passed), "unknown")
+        expected["verdicts"] |= dict.fromkeys(filter(needs_final_reads, passed), "unknown")
     assert {name: verdict.valid for name, verdict in verdicts.items() if name in expected["verdicts"]} == expected[
         "verdicts"
     ]
@@ -386,7 +388,6 @@ def test_a_group_with_harms_is_shown_and_reported(store, group, runs, tmp_path):
         ("d86df4b9", "failed", "outage for 2 s (54 failed; 23 slow)"),  # it had 1.5 s, and the stall apart
         ("d26f46bc", "slow", "77% slow for 2 s: 160 ms"),  # it had 78%
         ("3ae234d0", "failed", "outage for 1.1 s (14 failed)"),
-        ("e79973d6", "lost", "7 writes overwritten concurrently"),  # it had 4 and 3
     ],
 )
 def test_a_run_keeps_the_worst_harm_that_its_release_showed(run_id, kind, text, tmp_path):
@@ -394,6 +395,15 @@ def test_a_run_keeps_the_worst_harm_that_its_release_showed(run_id, kind, text, 
     stored = json.loads((folder / "summary.json").read_text())["impact"]["harms"][0]
     worst = splitbrain.load_run(folder).harms[0]
     assert (stored["kind"], worst.kind, worst.text) == (kind, kind, text)
+
+
+@pytest.mark.costly
+def test_a_run_without_final_reads_has_no_loss_although_its_release_showed_one(tmp_path):
+    (folder,) = shutil.copytree(RELEASED / "90b72ae/store", tmp_path / "store").glob("*-e79973d6")
+    stored = json.loads((folder / "summary.json").read_text())["impact"]["harms"][0]
+    run = splitbrain.load_run(folder)
+    assert (run.stored.plan.final, stored["kind"]) == (None, "lost")
+    assert "lost" not in {harm.kind for harm in run.harms}
 
 
 @pytest.mark.costly

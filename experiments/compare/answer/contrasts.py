@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.metrics.anomalies import ItemHarm, item_harm
 from splitbrain.experiments.measure.over_seeds import AT_LEAST, OverSeeds
 from splitbrain.experiments.results.harms.cells import cause_words, words
 from splitbrain.experiments.results.harms.cells.design_cell import DesignCell
-from splitbrain.experiments.results.harms.cells.loss_proof import hides_losses
+from splitbrain.experiments.results.harms.cells.loss_proof import checks_losses, hides_losses
 from splitbrain.experiments.results.harms.cells.medians import Seeds, TopicHarms
 from splitbrain.experiments.results.harms.runs import Run
 from splitbrain.experiments.results.store.harms import Outage, Slot
@@ -74,6 +74,8 @@ def item_counts(item_harm: ItemHarm, baseline: DesignCell, side: DesignCell) -> 
     baseline_phrases = [phrase for phrase in baseline.topics if item_harm_of(phrase.harm) == item_harm]
     side_phrases = [phrase for phrase in side.topics if item_harm_of(phrase.harm) == item_harm]
     if any(phrase.harm.is_unknown for phrase in (*baseline_phrases, *side_phrases)):
+        return None
+    if item_harm.kind == "lost" and not checks_losses([*baseline.runs, *side.runs]):
         return None
     baseline_count = sum(phrase.total for phrase in baseline_phrases)
     side_count = sum(phrase.total for phrase in side_phrases)

@@ -14,8 +14,7 @@ from splitbrain.experiments.compare.sides.points import WHOLE
 from splitbrain.experiments.compare.users.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.users.periods import SAME_TIME_NS
 from splitbrain.experiments.define.plan.scenarios import design_of
-from splitbrain.experiments.measure.metric_name import MetricName
-from splitbrain.experiments.measure.metrics.reading import LOSSES
+from splitbrain.experiments.measure.metrics import metric_definition
 from splitbrain.experiments.measure.users.constants import DELIVERY
 from splitbrain.experiments.measure.users.table import Table
 from splitbrain.experiments.results.judge.judge import CLIENTS, PRIVATE_STATE
@@ -186,7 +185,7 @@ def missing_metrics(sides: Sequence[Side], parts: Sequence[Comparison], metrics:
 def missing_final_reads(sides: Sequence[Side], pair: Matched, metrics: Sequence[str]) -> Iterator[str]:
     """A line with the remedy for each of two sides that can't show losses, if the other can or `metrics` ask."""
     has_final = [all(run.plan.final is not None for run in runs) for runs in (pair.a, pair.b)]
-    if any(has_final) or any(MetricName.parse(name).metric in LOSSES for name in metrics):
+    if any(has_final) or any(metric_definition(name).needs_final_reads for name in metrics):
         for side, was_read in zip(sides, has_final, strict=True):
             if not was_read:
                 yield f"{side.title} has no final reads, so data loss is not compared; run it with `final: {{}}`"

@@ -34,7 +34,6 @@ from splitbrain.experiments.define.plan.actors import workloads_of
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metric_titles import title_of
 from splitbrain.experiments.measure.metrics import metric_definition
-from splitbrain.experiments.measure.metrics.reading import LOSSES
 from splitbrain.experiments.results.overview.check_results import other_expectations
 from splitbrain.experiments.results.overview.expectations import expectation_words
 from splitbrain.experiments.results.overview.margins import with_margin
@@ -146,8 +145,10 @@ def metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
     The metrics in OF_CALM_RUN are such costs. If some row has no calm case, a cost is of the worst case too.
     """
     title = _title(name, rows)
-    if name in LOSSES and (of_loss := next((column for column in loss_columns(rows) if column.name == name), None)):
-        return of_loss
+    if metric_definition(name).needs_final_reads:
+        for column in loss_columns(rows):
+            if column.name == name:
+                return column
     better = metric_definition(name).better
     value_of = partial(case_values.metric_value, name)
     # A metric that is better in neither direction has no worst case.

@@ -1,7 +1,6 @@
 """What should never happen, such as a lost write or a doubled message, and how often it did in each run.
 
-Wherever a run looked for losses, they are taken from its harms. Those have the counts of the metrics, and also say
-which losses are unproven.
+Losses are taken from a run's harms. Those have the counts of the metrics, and also say which losses are unproven.
 """
 
 from collections.abc import Iterable, Iterator
@@ -90,13 +89,6 @@ def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
     return sum(max(1, harm.count) for harm in harms if harm.is_unknown)
 
 
-def is_proven(anomaly: AnomalyKind, summary: Summary) -> bool:
-    """Whether a run's count is that of its harms, and not that of a metric."""
-    if summary.impact is None or anomaly.item_harm is None:
-        return False
-    return summary.impact.checks_losses or anomaly.item_harm.kind != "lost"
-
-
 def anomaly_of_item_harm(item_harm: ItemHarm) -> AnomalyKind:
     names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (item_harm.kind, item_harm.item)]
     name = names[0] if len(names) == 1 else f"{item_harm.item}s_{item_harm.kind}"
@@ -107,7 +99,7 @@ def _anomalies_of(summary: Summary) -> Iterator[AnomalyKind]:
     for metric in _ANOMALY_METRICS:
         if summary.metrics.get(metric.name):
             anomaly = anomaly_of_metric(metric.name)
-            if anomaly and not is_proven(anomaly, summary):
+            if anomaly and not (anomaly.item_harm and summary.impact):  # else the harms have its count
                 yield anomaly
     for harm in _all_harms(summary):
         if item_harm := item_harm_of(harm):
@@ -146,8 +138,8 @@ def _count(anomaly: AnomalyKind, summary: Summary, *, all_looked_alike: bool) ->
     is_loss = anomaly.item_harm is not None and anomaly.item_harm.kind == "lost"
     if impact is None or not is_loss:
         return by_metrics
-    if by_metrics and not impact.checks_losses:
-        return by_metrics
+    if not impact.checks_losses:
+        return None
     # That no loss was found means 0 only if the run would have shown all, or if no other run looked harder.
     if all_looked_alike or impact.has_all_writes or counts_all_losses(summary.metrics):
         return 0

@@ -5,7 +5,7 @@ from itertools import islice
 
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.user_class import user_frame
-from splitbrain.experiments.define.spec.final_phase import has_final
+from splitbrain.experiments.define.spec.final_phase import asks_for_final, has_final
 from splitbrain.experiments.define.spec.limits import MAX_FINAL_READS
 from splitbrain.experiments.define.spec.models import ExperimentFile, FinalFile
 from splitbrain.experiments.define.spec.name_checks import functions_of
@@ -52,7 +52,9 @@ def _wrong_calls(file: ExperimentFile, workload: NamedWorkload) -> Iterator[str]
 
 
 def odd_final(file: ExperimentFile) -> Iterator[Finding]:
-    """The warnings for a valid file that has a final phase."""
+    """The warnings for a valid file."""
+    if not asks_for_final(file):  # a phase that a check of isolation adds is only for its own workload
+        return
     for workload in workloads_of(file):
         if not any(islice(workload.settings.final_calls(), 1)):
             yield (

@@ -12,7 +12,7 @@ SHARED = {
     "retry": "how often, and when, a client retries an operation that got no response",
     "keys": "the number of keys; by default enough for every shard. Fewer keys cause more contention",
     "mix": "which functions clients call, and how often each",
-    "settle": "the last part of the run, in which clients only read, so that lost writes show up",
+    "settle": "the last part of the run, in which clients only read",
     "w": "how many replicas must confirm a write; by default the system's setting",
 }
 """Key -> its description, in any class."""

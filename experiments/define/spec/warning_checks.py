@@ -13,7 +13,6 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.models.distributions import longest_ns
 from splitbrain.experiments.define.spec.client_pools import apportion, given_regions
 from splitbrain.experiments.define.spec.final_checks import odd_final
-from splitbrain.experiments.define.spec.final_phase import final_of
 from splitbrain.experiments.define.spec.fitted import ON, every_step, schedule_of, why_left_out
 from splitbrain.experiments.define.spec.keyspace_checks import odd_keyspaces
 from splitbrain.experiments.define.spec.latency import INSIDE_REGION_RTT_MS, WRITTEN
@@ -45,7 +44,6 @@ from splitbrain.experiments.define.spec.warning_table import Named, Warn
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.checkers.checker import split_check_name
-from splitbrain.experiments.measure.checkers.final_state.delays import SETTLE_NS
 from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import SERVICE, metric_definition
 from splitbrain.experiments.measure.workloads import WORKLOADS
@@ -87,7 +85,7 @@ def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMU
     yield from Warn.BEYOND_FAULT_MODEL.of(_beyond_fault_model(file))
     yield from Warn.FEW_CLIENTS.of(_rounded_shares(file), odd_clients(file))
     yield from Warn.SEPARATE_KEYS.of(odd_keyspaces(file))
-    yield from Warn.FINAL_READS.of(_never_quiet(file) if final_of(file) is None else odd_final(file))
+    yield from Warn.FINAL_READS.of(odd_final(file))
     yield from Warn.UNCHECKED.of(_inapplicable_checkers(file, fabric))
     yield from Warn.IDLE_SETTING.of(notes_on_real(file))
     if has_preload(file):
@@ -228,19 +226,6 @@ def _rounded_shares(file: ExperimentFile) -> Iterator[Oddity]:
                 message = f"{region} gets {sizes[pool]} of the {clients} clients instead of {100 * share:.3g}%"
                 yield (*workload.path, "client_regions"), f"{message}; give the workload more clients, or a rate"
                 break
-
-
-def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
-    """Find checkers that use the last reads of each key, while writes continue to the end of the run."""
-    checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
-    by_last_reads = [checker.name for checker in checkers if checker.reads_the_end and checker.within_ns is None]
-    if not by_last_reads:
-        return
-    for workload in workloads_of(file):
-        settle_ns = getattr(workload.settings, "settle_ns", SETTLE_NS)
-        if settle_ns < SETTLE_NS:
-            why = f"{by_last_reads[0]} looks at the last reads, and what they miss may still be replicating"
-            yield (*workload.path, "settle"), f"{why}: let the run end with some seconds that only read, as settle: 2s"
 
 
 def _inapplicable_checkers(file: ExperimentFile, fabric: str) -> Iterator[Oddity]:

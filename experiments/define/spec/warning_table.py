@@ -30,7 +30,7 @@ class Warn(Enum):
     FEW_CLIENTS = "There are too few clients for the servers, or for the shares of the regions."
     FEW_KEYS = "There are too few keys for the servers, groups or partitions."
     SEPARATE_KEYS = "A workload seems meant to read what another writes, but has its own keys."
-    FINAL_READS = "A workload has no final calls, or its `settle` is too short for a check of the last reads."
+    FINAL_READS = "A workload has no final calls."
     UNCHECKED = "A checker can't check this system, or not on this fabric, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
     FEW_RUNS = "A high percentile is computed from too few runs."

@@ -16,7 +16,7 @@ A new checker also needs the following:
   use such a checker. If they can, give the reason in `why_delay_fails`. If they can't as long as the run ends with
   final reads, set `reads_the_end`. If they never can, set `any_order`, and add a correct system that passes `explore`
   to `tests/experiments/orders/test_checks.py`.
-- Set `judges_losses` if it determines whether data was lost by the end. Files that list it then get final reads.
+- Set `needs_final_reads` if it says whether data was lost or came back by the end. Files that name it then get them.
 - Set `detects_at_once` if it sees a violation when that happens, without a recovery phase after the faults.
 - Return `unknown` if there was nothing to check. Select events with `of_kinds`, which makes the result `unknown` if the
   run did not record those kinds.

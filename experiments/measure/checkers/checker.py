@@ -43,7 +43,8 @@ class Checker(NamedTuple):
     bytes_an_operation: int = 5_000  # peak memory per operation; 0 if it does not load a long history whole
     reads_files: bool = False  # whether it can check history files although `of_run` is set
     reads_the_end: bool = False  # whether it judges the last reads, which must come after all writes have ended
-    judges_losses: bool = False  # whether it says if data was lost by the end, so that its runs get a final phase
+    needs_final_reads: bool = False  # whether it says if data was lost or came back; a file that names it gets them
+    finds_losses_in: tuple[str, ...] = ()  # models with which a file gets final reads, though it can judge without
     finds: tuple[str, ...] = ()  # anomalies, by their names in ANOMALIES
     follower: Callable[[Topology], Follower] | None = None  # judges a single system while the run is recorded
     properties: tuple[str, ...] = ()  # the properties that it checks, named as in `breaks` of `chaos/zoo`
@@ -65,7 +66,7 @@ class Checker(NamedTuple):
         from splitbrain.experiments.measure.checkers import final_reads  # here: few runs have the phase
 
         verdict = self._verdict(run) if self.compares_servers else final_reads.by_final_reads(self._verdict, run)
-        return final_reads.unless_unproven(verdict, run) if self.judges_losses else verdict
+        return final_reads.unless_unproven(verdict, run) if self.needs_final_reads else verdict
 
     def _verdict(self, run: Recording) -> Verdict:
         if self.of_run is None:

@@ -73,7 +73,7 @@ CHECKERS: LazyTable[Checker] = LazyTable(
 )
 
 
-def judges_losses(check: str) -> bool:
-    """Whether a check, such as `writes-kept of db`, is a built-in one that says if data was lost by the end."""
+def needs_final_reads(check: str) -> bool:
+    """Whether a check, such as `writes-kept of db`, is a built-in one that can't pass without final reads."""
     name, _ = split_check_name(check)
-    return name in CHECKERS and CHECKERS[name].judges_losses
+    return name in CHECKERS and CHECKERS[name].needs_final_reads

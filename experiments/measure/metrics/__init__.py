@@ -152,7 +152,7 @@ def measure_with_reasons(
 ) -> tuple[dict[str, float | None], dict[str, str]]:
     """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
     if recording.final is None:
-        outcomes = _outcomes(recording, totals_of(recording), views) | losses_by_users(recording)
+        outcomes = _outcomes(recording, totals_of(recording), views)
     else:
         of_final_state = _of_final_state(settled(recording))
         outcomes = _outcomes(before_final_wait(recording), totals_of(recording), None, skipped=of_final_state)

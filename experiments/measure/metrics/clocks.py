@@ -135,6 +135,8 @@ CLOCKS = (
         lambda sample: len(list(lost_by_stamps(sample.recording))),
         "lower",
         events=(Stamped,),
+        of_final_state=True,
+        needs_final_reads=True,
         is_anomaly=True,
         harm=("lost", "write"),
     ),

@@ -199,6 +199,7 @@ DISTRIBUTED = (
         "events whose order does not exist in the end",
         summed("orders", _events_phantom),
         of_final_state=True,
+        needs_final_reads=True,
         models=("orders",),
         is_anomaly=True,
     ),

@@ -25,15 +25,12 @@ WRITE, ITEM, MESSAGE, ORDER, EVENT = ITEMS
 
 
 def losses_by_users(run: Recording) -> dict[str, Outcome]:
-    """The metrics of losses for each combination of labels that has writers. `run` may be a service's view.
-
-    A run without final reads gets them only if it lost something, since its zeros prove nothing.
-    """
+    """The metrics of losses for each combination of labels that has writers. `run` may be a service's view."""
     service = run.topology.focus if run.whole else None
     outcomes: dict[str, Outcome] = {}
     for item in ITEMS:
         losses = losses_in(run).get(item.name)
-        if losses is None or not (run.final or losses.lost):
+        if losses is None:
             continue
         metrics = [metric for metric in OF_WRITERS if set(metric.models) <= set(item.models)]
         for region, workload, function in _selections(run, item):
@@ -109,14 +106,14 @@ def _writes_overwritten(sample: Sample) -> int | None:
 
 def _lagging(item: Item, sample: Sample) -> int | None:
     losses = _losses(sample, item)
-    if losses is None or sample.recording.final is None:
+    if losses is None:
         return None
     return _count(sample, (write for write, _ in losses.lagging), losses.why_unseen)
 
 
 def _writes_missing(sample: Sample) -> int | None:
     run = sample.recording
-    found = stale_reads(run) if run.final else None
+    found = stale_reads(run)
     if found is None or not found.is_tested:
         return None
     if found.missed_finally and (reason := why_too_early(run)):
@@ -141,7 +138,8 @@ def _records_lost(sample: Sample) -> int | None:
     return lost_records(sample.recording)
 
 
-_of_writers = partial(Metric, better="lower", labels=BY, of_final_state=True)
+_of_final_reads = partial(Metric, better="lower", of_final_state=True, needs_final_reads=True)
+_of_writers = partial(_of_final_reads, labels=BY)
 
 
 def _of_lost(
@@ -169,10 +167,9 @@ OF_WRITERS = (
         WRITE,
         "acknowledged writes that no server has in the final reads, or that the last leader lacks",
         measure=_writes_lost,
-        more="An expectation on this metric adds final reads to the run. A write counts as lost even if a deposed "
-        "primary has a copy. A register hides a lost write once it is overwritten, whereas a set shows all of "
-        "them. The labels are those of the client that wrote. Phases don't apply, since a fault also loses "
-        "earlier writes.",
+        more="A write counts as lost even if a deposed primary has a copy. A register hides a lost write once it is "
+        "overwritten, whereas a set shows all of them. The labels are those of the client that wrote. Phases don't "
+        "apply, since a fault also loses earlier writes.",
     ),
     _of_writers(
         "writes_lost_is_bound",
@@ -201,50 +198,37 @@ OF_WRITERS = (
 )
 """The metrics that take the labels of the writes' clients."""
 
-RECORDS_LOST = Metric(
+RECORDS_LOST = _of_final_reads(
     "records_lost",
     "count",
     "committed records that the last leader of their partition lacks, even if consumers received them",
     _records_lost,
-    "lower",
     events=(HighWatermark,),
-    of_final_state=True,
     is_anomaly=True,
     harm=("lost", "record"),
 )
 
-UNRESERVED_LOSSES = {
-    "writes_overwritten",
-    ORDER.lost_metric,
-    RECORDS_LOST.name,
-    *(item.lagging_metric for item in ITEMS),
-}
-"""Users' own metrics may have these names."""
 
 FINAL_READS = (
     *OF_WRITERS,
     RECORDS_LOST,
-    Metric(
+    _of_final_reads(
         "writes_missing",
         "count",
         "acknowledged writes to a register, set or list that any final read lacks, whether lost or lagging",
         _writes_missing,
-        "lower",
-        more="It needs final reads and unique values. In a register, only writes that began after the write of the "
+        more="It needs unique values. In a register, only writes that began after the write of the "
         "final value had ended count as missing.",
-        of_final_state=True,
         models=MODELS,
         is_anomaly=True,
         harm=("lost", "write"),
     ),
-    Metric(
+    _of_final_reads(
         "undelivered_messages",
         "count",
         "acknowledged messages that had not taken effect by the last read, whether lost or still queued",
         _undelivered_messages,
-        "lower",
         more=WHOLE_RUN,
-        of_final_state=True,
         models=("messages",),
     ),
 )

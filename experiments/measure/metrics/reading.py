@@ -10,18 +10,12 @@ _BOUND_IF = {
     **dict.fromkeys(("longest_outage_ms", "no_answers_ms"), ("outage_is_bound",)),
     **dict.fromkeys(_RECOVERIES, ("unrecovered", "recoveries_cut_short")),
 }
-
-LOSSES = (
-    *("writes_lost", "items_lost", "lost_messages", "orders_lost", "events_lost", "records_lost"),
-    *("writes_lagging", "items_lagging", "messages_lagging", "orders_lagging", "events_lagging"),
-    *("writes_overwritten", "writes_missing", "undelivered_messages"),
-)
-"""The metrics that count the data which is missing at the end. A file that asks for one gets a final phase."""
+_HIDDEN_BY_REGISTERS = ("writes_lost", "writes_missing")
 
 
 def may_be_bound(name: str) -> bool:
-    """Whether `is_lower_bound` can hold for a metric."""
-    return MetricName.parse(name).metric in _BOUND_IF
+    """Whether `why_only_a_bound` can give a reason for a metric."""
+    return MetricName.parse(name).metric in (*_BOUND_IF, *_HIDDEN_BY_REGISTERS)
 
 
 def is_lower_bound(name: str, metrics: Mapping[str, float | None]) -> bool:
@@ -35,8 +29,8 @@ def why_only_a_bound(name: str, metrics: Mapping[str, float | None]) -> str:
     if is_lower_bound(name, metrics):
         return "users had not recovered when the run ended; raise `duration`, or end the faults earlier"
     metric, labels = MetricName.parse(name)
-    if metric in ("writes_lost", "writes_missing") and metrics.get(str(MetricName("writes_lost_is_bound", labels))):
-        return "a register hides a lost write once it is overwritten; use the workload `set`, with final reads"
+    if metric in _HIDDEN_BY_REGISTERS and metrics.get(str(MetricName("writes_lost_is_bound", labels))):
+        return "a register hides a lost write once it is overwritten; use the workload `set`"
     return ""
 
 

@@ -162,6 +162,7 @@ REGIONS = (
         "items whose removal from a cart was acknowledged, and that are back in the end, warm-up included",
         _certain(lambda fates: fates.returned),
         of_final_state=True,
+        needs_final_reads=True,
         is_anomaly=True,
     ),
     _of_items(

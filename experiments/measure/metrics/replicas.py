@@ -30,6 +30,7 @@ from splitbrain.experiments.measure.recording.long_history import of_functions
 from splitbrain.experiments.measure.recording.pending_work import settle_times_in
 
 OTHER_WORKLOAD = "it needs a workload of registers, sets or siblings"
+NO_LATE_READ = "no read came late enough after the last write and fault; raise `final.timeout`"
 
 
 def judged_stores(sample: Sample) -> list[tuple[Sample, Judged]]:
@@ -65,8 +66,7 @@ def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], 
     def count(sample: Sample) -> float | None:
         counts = [of_system(system, judged) for system, judged in judged_stores(sample)]
         if counts and total(counts) is None:
-            remedy = "raise `final.timeout`" if sample.recording.final else "add `final: {}`"
-            raise NoValue(f"no read came late enough after the last write and fault; {remedy}")
+            raise NoValue(NO_LATE_READ)
         return total(counts)
 
     def of_system(sample: Sample, judged: Judged) -> int | None:
@@ -75,7 +75,7 @@ def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], 
         others = (replication.judged(history, run.events) for history in with_other_last_reads(of_siblings))
         candidates = [(one, found) for one in (judged, *others) if one and (found := findings(one))]
         if not candidates:
-            return 0 if judged.last_reads and not (run.final and why_unfinished(run, final_reads(run))) else None
+            return 0 if judged.last_reads and not why_unfinished(run, final_reads(run)) else None
         # Lazy: few runs have findings.
         from splitbrain.experiments.measure.checkers.final_state.missed_replicas import (
             of_judged_stores,
@@ -210,20 +210,22 @@ REPLICAS = (
     Metric(
         "siblings_false",
         "count",
-        "replaced values that their key's last read still returns",
+        "replaced values that a final read still returns",
         _certain(lambda judged: judged.false_siblings),
         "lower",
         of_final_state=True,
+        needs_final_reads=True,
         models=SIBLINGS,
         is_anomaly=True,
     ),
     Metric(
         "resurrected",
         "count",
-        "deleted values that the key's last read shows",
+        "deleted values that a final read shows",
         _certain(lambda judged: judged.resurrected),
         "lower",
         of_final_state=True,
+        needs_final_reads=True,
         models=SIBLINGS,
         is_anomaly=True,
     ),

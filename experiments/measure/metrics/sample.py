@@ -192,6 +192,8 @@ class NoValue(Exception):
     """Raised by a metric whose assumptions don't hold in a run. The message says which, without a period."""
 
 
+NO_FINAL_READS = "the run has no final reads; add `final: {}` to its file"
+
 Outcome: TypeAlias = float | NoValue | None
 """A metric's value, or the reason why it has none, or None without data."""
 
@@ -211,6 +213,7 @@ class Metric(NamedTuple):
     of_run: bool = False  # whether it exists only for the whole run, not per service
     more: str = ""  # a longer explanation, if the formula is not enough
     of_final_state: bool = False  # whether it includes the final phase; other metrics end before that phase's wait
+    needs_final_reads: bool = False  # if so, it has no value without them, and a file that names it gets them
     models: tuple[str, ...] = ()  # it has a value only with a workload of one of these models; (): of any
     functions: tuple[str, ...] = ()  # the same for the functions that a workload calls
     is_anomaly: bool = False  # it counts what should never happen, so a comparison treats it like a failed check
@@ -224,9 +227,14 @@ class Metric(NamedTuple):
 
     def outcome(self, sample: Sample) -> Outcome:
         """Like `of`, but returns the `NoValue` with the reason if the assumptions don't hold."""
-        emitted = sample.recording.system_events
+        run = sample.recording
+        if run.system_events is not None and not self.is_told(run.system_events):
+            return None
+        if self.needs_final_reads and run.final is None:
+            could_have_value = not self.models or not set(self.models).isdisjoint(run.models.values())
+            return NoValue(NO_FINAL_READS) if could_have_value else None
         try:
-            return self.measure(sample) if emitted is None or self.is_told(emitted) else None
+            return self.measure(sample)
         except NoValue as reason:
             return reason.with_traceback(None)  # the traceback's frames would keep the recording alive
 

@@ -41,8 +41,6 @@ class StaleReads:
     by_arrival: Counter[Arrival] = field(default_factory=Counter)  # the stale reads
     is_tested: bool = False  # whether any read began after a write to its key was acknowledged
     missed_finally: int = 0  # writes that a final read misses
-    # The other last reads that miss a write, each with the time at which the first such write was acknowledged.
-    missed_last: list[tuple[Operation, int]] = field(default_factory=list)
     why_incomplete: str = ""  # the first reason why some read could not be judged
 
     @property
@@ -72,7 +70,7 @@ class StaleReads:
         """Count the reads of one key, given in order of invocation."""
         final_ns = (run.final and run.final.wait_from_ns) or ENDLESS_NS
         ends_ns, missed_finally = writes.ends_ns, set()
-        due, missed, step_ns = 0, None, resolution_ns(run)
+        due, step_ns = 0, resolution_ns(run)
         for read in reads:
             due = bisect_left(ends_ns, read.invoke_ns, due)
             try:
@@ -98,8 +96,6 @@ class StaleReads:
                 missed_finally.update(writes.all_missed_by(read))
         self.is_tested |= due > 0
         self.missed_finally += len(missed_finally)
-        if missed and read.invoke_ns < final_ns:
-            self.missed_last.append((read, ends_ns[missed[0]] - run.clock_bound_ns))
 
 
 def stale_reads(run: Recording) -> StaleReads | None:

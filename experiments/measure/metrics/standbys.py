@@ -195,6 +195,8 @@ STANDBYS = (
         _lost,
         "lower",
         events=PROMOTIONS,
+        of_final_state=True,
+        needs_final_reads=True,
         is_anomaly=True,
         harm=("lost", "write"),
     ),

@@ -100,7 +100,7 @@ def _with_facts(impact: Impact, evidence: Evidence, usual: Evidence, calm: Calm 
         rows=tuple(facts.turns.rows()) if facts.faults else (),
         disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
         has_all_writes=facts.losses == (),  # None would mean that the run's reads can't tell
-        checks_losses=facts.checks_losses or facts.losses is not None,
+        checks_losses=facts.checks_losses,
         keeps_last_write=facts.keeps_last_write,
         proven_remnants=facts.proven_remnants,
         is_against_calm=calm is not None,

@@ -17,7 +17,7 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import SERVICE, measure_with_reasons, storable
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.measure.metrics.phases import why_no_phase
-from splitbrain.experiments.measure.metrics.reading import LOSSES, why_only_a_bound
+from splitbrain.experiments.measure.metrics.reading import why_only_a_bound
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import ordinary_operations
 from splitbrain.experiments.measure.recording.services import by_service
@@ -92,9 +92,8 @@ def judge_run(
     measured, no_value = measure_with_reasons(recording, views) if needs_metrics else ({}, {})
     metrics = storable(measured)
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
-    unproven = _unseen_losses(measured) if recording.final is None else {}
-    run = expect.GroupRun(None, (), measured | dict.fromkeys(unproven), verdicts, without_lag=without_lag)
-    reasons = _why_unusable(run, _why_missing(plan.expect, measured, no_value) | unproven)
+    run = expect.GroupRun(None, (), measured, verdicts, without_lag=without_lag)
+    reasons = _why_unusable(run, _why_missing(plan.expect, measured, no_value))
     expected = tuple(_unless_lost(judged_line(line, run, reasons), lost) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
@@ -114,17 +113,11 @@ def judge_run(
 
 def _without_final_reads(check: str, verdict: Verdict) -> Verdict:
     """A verdict on a run without a final phase, as when a stored run gets a further check. It may hide any loss."""
-    from splitbrain.experiments.measure.checkers.table import judges_losses  # lazy: showing results needs no checker
+    from splitbrain.experiments.measure.checkers.table import needs_final_reads  # lazy: views need no checker
 
-    if verdict.valid is True and judges_losses(check):
+    if verdict.valid is True and needs_final_reads(check):
         return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=NO_FINAL_PHASE)
     return verdict
-
-
-def _unseen_losses(metrics: Mapping[str, float | None]) -> dict[str, str]:
-    """The counts of losses that are 0 in a run without a final phase, each with the reason why that proves nothing."""
-    zeros = (name for name, value in metrics.items() if value == 0)
-    return {name: NO_FINAL_PHASE for name in zeros if MetricName.parse(name).metric in LOSSES}
 
 
 def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient]) -> Verdict | None:

@@ -18,7 +18,7 @@ from splitbrain.experiments.results.store.errors import DamagedRun, StoreError
 from splitbrain.experiments.text.decoding import decode_json
 
 FORMAT = 1
-METRICS_VERSION = 2  # of the metrics' definitions; when you raise it, list the changed ones in `other_releases.py`
+METRICS_VERSION = 3  # of the metrics' definitions; when you raise it, list the changed ones in `other_releases.py`
 PLAN, SUMMARY, VERDICTS = "plan.json", "summary.json", "verdicts.json"
 T = TypeVar("T")
 

@@ -15,7 +15,7 @@ from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import Arithmetic, Expression, Number
 from splitbrain.experiments.measure.expect.limits import with_failures
 from splitbrain.experiments.measure.metric_name import MetricName, is_shown
-from splitbrain.experiments.measure.metrics.reading import LOSSES, may_be_bound
+from splitbrain.experiments.measure.metrics.reading import may_be_bound
 from splitbrain.experiments.results.store.condition_terms import tokens_of
 from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import read_summary
@@ -43,7 +43,7 @@ def is_also_sql(line: expect.Expectation, columns: Collection[str]) -> bool:
     """Whether a line compares nothing but columns and plain numbers. SQL would take a lower bound for the value."""
     if isinstance(line.claim, expect.VerdictIs) or line.variants or line.scenarios or line.share is not None:
         return False
-    if any(reference.name in LOSSES or may_be_bound(reference.name) for reference in line.references):
+    if any(may_be_bound(reference.name) for reference in line.references):
         return False
     if expect.limited_percentile(line.claim):
         return False

@@ -19,7 +19,7 @@ OutageKind: TypeAlias = Literal["no_leader", "too_few_replicas", "no_server"]
 CauseKind: TypeAlias = Literal[OutageKind, "saturated", "silent_server", "starting", "lost_messages", "error"]
 SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the start of the run
 
-VERSION = 9  # of the rules for harms; a run whose harms they would change is measured again when it is read
+VERSION = 10  # of the rules for harms; a run whose harms they would change is measured again when it is read
 WITH_HIDDEN_LOSSES = 3  # the last in which one loss could hide another
 NO_ROW = 0  # the `row` of what follows no step; others count from 1, in the order of `Impact.rows`
 MOST_STEP_ROWS = 20
@@ -232,7 +232,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     start_harms: tuple[Harm, ...] = ()  # after the warm-up, but before the cluster's first answer
     as_usual: tuple[AsUsual, ...] = ()
     slow_answers: tuple[SlowAnswers, ...] = ()  # also those that are no harm of a fault
-    checks_losses: bool = True  # false: clients wrote, and neither final reads nor a check would show a loss
+    checks_losses: bool = True  # false: clients wrote, but the run has no final reads
     proven_remnants: dict[str, int] = {}  # if final reads differ: how many of a metric such as `resurrected` are no lag
     machine_late: tuple[LateTime, ...] = ()  # in order of time
     lag_factors: dict[str, float] = {}  # by metric, the most by which the machine's lag has multiplied it

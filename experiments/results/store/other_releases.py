@@ -11,9 +11,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.measure.metric_name import MetricName
+from splitbrain.experiments.measure.metric_name import ANSWERED, MetricName
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.measure.metrics.reading import LOSSES
+from splitbrain.experiments.measure.metrics.phases import PHASES
 from splitbrain.experiments.measure.metrics.users import DOWNTIME, IS_BOUND
 from splitbrain.experiments.results.store.condition_terms import SHORT_METRICS, STARTS_OF_QUERIES
 from splitbrain.experiments.results.store.description import METRICS_VERSION
@@ -24,19 +24,22 @@ from splitbrain.experiments.results.store.origin import ENGINE, versions
 from splitbrain.experiments.results.store.summary import Summary
 
 CORRECTED = (
+    "operations",
     "failed",
     "unanswered",
     "availability",
     "longest_outage_ms",
     "stale_reads_share",
     "stale_age_max_ms",
-    *LOSSES,
-    "writes_lost_is_bound",
+    *(metric.name for metric in METRICS.values() if metric.needs_final_reads),
 )
 """The metrics that had another definition before METRICS_VERSION. A metric that is merely new needs no entry."""
 
 CORRECTED_BY_FUNCTION = (DOWNTIME.name, IS_BOUND.name)
 """These had another definition only with the label `op`. Without labels, a stored value may be the user's own."""
+
+CORRECTED_LABELS = (*PHASES, ANSWERED)
+"""Any metric had another definition with one of these. A phase had one injection, and no omitted request counted."""
 
 OF_TRAFFIC = ("messages_", "bytes_sent", "host_lag_")
 """How the metrics begin that need the totals which hosts record at their orderly end."""
@@ -87,7 +90,9 @@ def without_corrected[T](by_metric: Mapping[str, T]) -> dict[str, T]:
 
 def _is_corrected(name: str) -> bool:
     parsed = MetricName.parse(name)
-    return parsed.metric in CORRECTED or (parsed.metric in CORRECTED_BY_FUNCTION and parsed.get("op") is not None)
+    if parsed.metric in CORRECTED or any(map(parsed.get, CORRECTED_LABELS)):
+        return True
+    return parsed.metric in CORRECTED_BY_FUNCTION and parsed.get("op") is not None
 
 
 def may_need_metrics(text: str) -> bool:

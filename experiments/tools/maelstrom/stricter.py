@@ -17,7 +17,7 @@ from splitbrain.experiments.tools.maelstrom.experiment import Options
 NOT_IN_ELLE = frozenset(
     (
         *("own-write-unseen", "unwritten-read", "OTV", "fractured-read", "long-fork"),
-        *("conflict-missed", "cause-missed", "cause-missed-process"),
+        *("conflict-missed", "cause-missed", "cause-missed-process", "lost-write"),
     )
 )
 

@@ -6,8 +6,8 @@ from splitbrain.experiments.results.harms.cells.design_cell import at_the_end
 from splitbrain.experiments.results.harms.cells.loss_proof import (
     counts_lost_records,
     has_all_writes,
-    has_final_reads,
     has_lost_records,
+    hides_losses,
 )
 from splitbrain.experiments.results.harms.cells.statement import Statement
 from splitbrain.experiments.results.harms.cells.statements import grave_statements, passed_checks
@@ -38,7 +38,7 @@ def _cell(runs: Sequence[Run], all_runs: Sequence[Run]) -> HarmCell:
     if all(topic_harms.topic != "lost" for topic_harms in design_cell.topics):
         if has_all_writes(runs):
             statements.append(NO_WRITE_LOST)
-        elif all(has_final_reads(run) or has_all_writes([run]) for run in runs):
+        elif all(hides_losses(run) or has_all_writes([run]) for run in runs):
             statements.append(NO_LOSS_FOUND)
     statements += final_statements(runs)
     return HarmCell(tuple(without_repeated_refusal(statements, design_cell)))

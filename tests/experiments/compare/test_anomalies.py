@@ -197,12 +197,9 @@ def test_more_unproven_losses_than_the_baseline_has_leave_the_gate_undecided(usu
     assert gate(losses([usual] * 5), b).outcome == "undecided"
 
 
-def test_a_run_that_did_not_look_for_losses_counts_by_its_metric():
-    unchecked = replace(losing(0), checks_losses=False)
-    a, b = (
-        [{"impact": unchecked, "metrics": {"writes_lost": count, "writes_lost_is_bound": 1}}] * 5 for count in (0, 2)
-    )
-    assert str(gate(a, b)) == "gate failed: b has 2 lost writes, not 0"
+def test_a_run_that_did_not_look_for_losses_is_not_said_to_have_none():
+    unchecked = {"impact": replace(losing(0), checks_losses=False)}
+    assert "not 0" not in str(gate([unchecked] * 5, [{"impact": losing(2)}] * 5))
 
 
 def test_a_register_that_shows_no_loss_is_not_better_than_a_set_that_does():

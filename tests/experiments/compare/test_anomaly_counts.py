@@ -29,7 +29,7 @@ def run(*harms, metrics=None, seed=1, variant=None, **impact):
         (run(lost(9, is_unknown=True)), None),
         (run(lost(9, is_overwritten=True)), 0),
         (run(metrics={"writes_lost": 4}), 0),  # a copy that only lags
-        (run(metrics={"writes_lost": 4}, checks_losses=False), 4),
+        (run(checks_losses=False), None),
         (stored(1, {"writes_lost": 4, "confirmed_lost": 7, "writes_missing": 2}), 7),
         (stored(), None),
     ],
@@ -56,10 +56,10 @@ def test_an_unproven_loss_counts_at_least_once():
     assert unproven_count(LOST, run(lost(0, is_unknown=True), lost(4, is_unknown=True), lost(20))) == 5
 
 
-def test_a_metric_of_losses_is_an_anomaly_only_in_a_run_that_did_not_look_for_them():
+def test_a_metric_of_losses_is_an_anomaly_only_in_a_run_whose_harms_are_unknown():
     metrics = {"writes_lost": 2, "dirty_reads": 1, "oversold": 0, "elections": 3}
     assert [kind.name for kind in anomalies_in([run(metrics=metrics)])] == ["dirty_reads"]
-    assert anomalies_in([run(metrics=metrics, checks_losses=False)])[0] == LOST
+    assert anomalies_in([stored(1, metrics)])[0] == LOST
 
 
 def test_each_kind_of_harm_is_listed_once_under_the_name_of_its_only_metric():

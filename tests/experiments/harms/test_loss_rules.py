@@ -2,9 +2,8 @@
 
 import pytest
 from msgspec.structs import replace
-from support.histories import final_reads
+from support.histories import final_reads, timelines
 from support.histories.timelines import EU, TOPOLOGY, fail, info, ok, recording
-from support.stores.made_store import PLAIN
 
 from splitbrain.actors.settings import MS
 from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder
@@ -24,9 +23,9 @@ def with_final_reads(model, writes, results):
     return replace(run, models={"w": model}, topology=replace(run.topology, asked=("n",)))
 
 
-def of_messages(history):
-    """A run without a final phase."""
-    return recording(history, model="messages", topology=replace(TOPOLOGY, asked=("n", "n")))
+def of_messages(history, make=recording):
+    """By default, a run without a final phase."""
+    return make(history, model="messages", topology=replace(TOPOLOGY, asked=("n", "n")))
 
 
 SENDS = [final_reads.operation(number, "send", 100 * number, 100 * number + 10, value=number) for number in (1, 2, 3)]
@@ -70,8 +69,8 @@ def test_a_missing_event_is_a_loss_only_if_its_order_was_kept():
 def test_a_loss_has_the_users_times_and_rows_of_its_acknowledgements():
     lost = [send(2_000, "a"), send(2_900, "b"), send(4_000, "c")]
     kept = [send(2_500, "within"), send(2_600, "of others", node=EU), send(3_500, "between")]
-    read = ok(9_000, 10, result=tuple(operation.value for operation in kept))
-    run = of_messages([*lost, *kept, fail(2_700, 10, "send", value="failed"), read])
+    read = ok(10_000, 10, result=tuple(operation.value for operation in kept))
+    run = of_messages([*lost, *kept, fail(2_700, 10, "send", value="failed"), read], timelines.with_final_reads)
     (loss,) = losses_of(run, row_at=lambda at_ns: 1 if at_ns < 3_000 * MS else 2)
     assert loss.users == (UserGroup("us", "register", "send"),)
     assert [(round(begin_ms), round(end_ms)) for begin_ms, end_ms in loss.spans_ms] == [(2_010, 2_910), (4_010, 4_010)]
@@ -80,20 +79,26 @@ def test_a_loss_has_the_users_times_and_rows_of_its_acknowledgements():
     assert loss.acknowledged_by_row == ((1, 2), (2, 1))
 
 
+@pytest.mark.parametrize(("result", "expected"), [(("a",), ()), (7, None)])
+def test_only_a_final_read_of_the_expected_shape_proves_that_nothing_was_lost(result, expected):
+    history = [send(2_000, "a"), ok(10_000, 10, result=result)]
+    assert losses_of(of_messages(history, timelines.with_final_reads)) == expected
+    assert losses_of(of_messages(history)) is None
+
+
 @pytest.mark.parametrize(
-    ("read_ms", "result", "expected"),
-    [
-        pytest.param(3_011, ("a",), (), id="read after the time to settle"),
-        pytest.param(3_010, ("a",), None, id="read too soon"),
-        pytest.param(9_000, 7, None, id="a result of another shape"),
-    ],
+    ("model", "write", "read", "result"), [("siblings", "put", "get", ("a",)), ("carts", "add", "read", (("a",),))]
 )
-def test_only_a_late_and_complete_read_proves_that_nothing_was_lost(read_ms, result, expected):
-    assert losses_of(of_messages([send(2_000, "a"), ok(read_ms, 10, result=result)])) == expected
+def test_a_key_without_a_final_read_leaves_the_losses_open(model, write, read, result):
+    value = ("a",) if write == "put" else "a"
+    history = [ok(2_000, 10, write, key="read", value=value), ok(10_000, 10, read, key="read", result=result)]
+    assert losses_of(timelines.with_final_reads(history, model=model)) == ()
+    unread = ok(1_500, 10, write, key="unread", value=value)
+    assert losses_of(timelines.with_final_reads([unread, *history], model=model)) is None
 
 
 def test_a_run_without_writes_proves_nothing():
-    assert losses_of(of_messages([ok(9_000, 10, result=())])) is None
+    assert losses_of(of_messages([ok(10_000, 10, result=())], timelines.with_final_reads)) is None
 
 
 def test_only_final_reads_prove_that_a_set_has_lost_nothing():
@@ -109,11 +114,10 @@ def test_two_lost_writes_are_a_lower_bound_if_others_may_have_been_replaced(func
     assert (loss.count, loss.is_lower_bound) == (2, is_bound)
 
 
-def test_a_run_with_writes_checks_for_losses_only_with_final_reads_or_a_check():
-    unchecked = replace(PLAIN, check=())
-    assert not checks_losses(unchecked, of_messages([send(2_000, "a")]))
-    assert checks_losses(unchecked, of_messages([ok(2_000, 10), fail(3_000, 10, "send")]))
-    assert checks_losses(unchecked, with_final_reads("messages", SENDS, [()] * 3))
+def test_a_run_with_writes_checks_for_losses_only_with_final_reads():
+    assert not checks_losses(of_messages([send(2_000, "a")]))
+    assert checks_losses(of_messages([ok(2_000, 10), fail(3_000, 10, "send")]))
+    assert checks_losses(with_final_reads("messages", SENDS, [()] * 3))
 
 
 PUT_A = ok(100, 50, "put", value="a")

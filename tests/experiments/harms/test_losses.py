@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from support.command import splitbrain
 from support.stores.listing import runs
 
-from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import CallBegan
 from splitbrain.experiments.measure.metrics import columns
@@ -168,24 +167,15 @@ def test_the_record_of_a_promotion_counts_the_acknowledged_elements_that_the_set
 
 def test_a_store_that_keeps_the_last_write_overwrites_and_is_not_stale(tmp_path):
     text = "cluster: {nodes: 3}\nsystem: {dynamo: {like: cassandra, r: all, w: all}}\nduration: 6s\n"
-    run = stored(tmp_path, text + "workload: {siblings: {rate: 30/s, keys: 9, settle: 2s}}")
+    run = stored(tmp_path, text + "workload: {siblings: {rate: 30/s, keys: 9, settle: 2s}}\n" + FINAL)
     (harm,) = run.summary.impact.usual_harms
     assert (harm.kind, harm.is_overwritten, harm.count) == ("lost", True, run.summary.metrics["writes_lost"])
     assert run.summary.metrics["writes_overwritten"] == harm.count
 
 
-def test_a_late_read_at_the_last_leader_proves_the_loss_of_elements(tmp_path):
-    run = stored(tmp_path, PROMOTION.replace("duration: 5s", "duration: 17s"))
-    recording = recording_of(run)
-    events = [observed for observed in recording.events if not isinstance(observed.event, Promoted)]  # as if real
-    (harm,) = losses(run, replace(recording, events=events))
-    assert harm.count == run.summary.metrics["confirmed_lost"]
-
-
 @pytest.mark.costly
-@pytest.mark.parametrize("final", ["", FINAL])
-def test_a_promotion_loses_each_write_once(tmp_path, final):
-    run = stored(tmp_path, PROMOTION + final)
+def test_a_promotion_loses_each_write_once(tmp_path):
+    run = stored(tmp_path, PROMOTION + FINAL)
     (harm,) = losses(run)
     assert (harm.count, harm.lacking, harm.is_unknown) == (run.summary.metrics["confirmed_lost"], (), False)
     assert (run.summary.metrics["writes_lost"], run.summary.metrics["writes_lost_is_bound"]) == (harm.count, 0)
@@ -197,7 +187,7 @@ def test_final_reads_of_registers_give_a_lower_bound(tmp_path):
     assert (harm.count, harm.is_unknown, harm.is_lower_bound) == (run.summary.metrics["writes_lost"], False, True)
 
 
-def test_without_a_proof_writes_that_stay_missing_are_stale_reads_to_the_end(tmp_path):
+def test_without_final_reads_writes_that_stay_missing_are_stale_reads_to_the_end(tmp_path):
     impact = stored(tmp_path, CLOCK_JUMP).summary.impact
     assert {harm.kind for harm in impact.harms} == {"stale"}
     assert max(impact.harms, key=lambda harm: harm.spans_ms).lasts_to_end
@@ -228,7 +218,7 @@ def test_results_of_any_shape_prove_no_loss(queue, model, result):
 
 @pytest.mark.costly
 def test_an_unclean_election_loses_records_that_consumers_already_had(tmp_path):
-    run = stored(tmp_path, UNCLEAN)
+    run = stored(tmp_path, UNCLEAN + FINAL)
     assert not run.summary.metrics["undelivered_messages"]
     assert [(harm.item, harm.is_unknown) for harm in losses(run)] == [("record", False)]
     assert losses(run)[0].count == run.summary.metrics["records_lost"]
@@ -244,7 +234,7 @@ def test_lost_messages_hide_no_lost_records_even_in_a_run_that_an_earlier_releas
         earlier.setattr("splitbrain.experiments.results.impact.run_impact.VERSION", 3)
         earlier.setattr(evidence_file, "VERSION", 4)
         earlier.setattr(stored_evidence, "_held", stored_evidence._HeldEvidence())  # that release had its own process
-        run = stored(tmp_path, TWO_LOSSES)
+        run = stored(tmp_path, TWO_LOSSES + FINAL)
     assert items_lost(run.stored_summary) == {"message"}
     assert items_lost(open_run(run.path).summary) == {"message", "record"}
 
@@ -262,7 +252,7 @@ def test_a_message_waits_from_its_send_until_a_consumer_first_has_it(queue):
     rows = merged(list(deliveries_in(recording).values()))
     assert list(zip(rows.due_ns, rows.ended_ns, strict=True)) == [one for one in expected if one[0] >= takes[0].time_ns]
     assert {harm.kind for harm in delivery_harms(queue)} == {"slow"}
-    assert losses(queue) == ()
+    assert losses(queue) is None  # it has no final reads
 
 
 def test_a_very_long_run_has_the_same_messages_in_steps_of_time(queue, monkeypatch):
@@ -297,6 +287,6 @@ def test_a_calm_run_has_no_harm_of_deliveries(tmp_path, settle):
 @pytest.mark.costly
 def test_a_backlog_is_late_but_neither_failed_nor_lost(tmp_path):
     run = stored(tmp_path, QUEUE.replace("work: 1ms", "work: 150ms"))
-    assert run.summary.metrics["undelivered_messages"]
+    assert "undelivered_messages" not in run.summary.metrics
     assert {harm.kind for harm in delivery_harms(run)} == {"slow"}
     assert losses(run) is None

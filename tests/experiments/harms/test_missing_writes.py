@@ -1,30 +1,30 @@
-"""The writes and removals that all deciding reads of a key lack. Times are in ms."""
+"""The writes and removals that all final reads of a key lack. Times are in ms."""
 
 import pytest
 from msgspec.structs import replace
 from support.histories.final_reads import operation, recording
 
 from splitbrain.actors.settings import MS
-from splitbrain.experiments.measure.metrics.losses.missing_writes import LastReads
+from splitbrain.experiments.measure.metrics.losses.missing_writes import FinalReads
 from splitbrain.experiments.measure.metrics.losses.promotions import _matched
 from splitbrain.experiments.results.harms.losses.remnants import proven_remnants
 
 ADDS = [operation(number, "add", 100 * number, 100 * number + 10, value=number) for number in (1, 2, 3)]
 
 
-def read(at_ms, result, outcome="ok"):
-    return operation(9, "read", at_ms, at_ms + 10, outcome, result=result)
+def read(at_ms, result):
+    return operation(9, "read", at_ms, at_ms + 10, result=result)
 
 
 def of_set(run):
-    return LastReads(run).of_registers_and_sets(run.history)
+    return FinalReads(run).of_registers_and_sets(run.history)
 
 
 def of_object(run):
     def lacked(writes, read):
         return [write for write in writes if write.value not in read.result]
 
-    return LastReads(run).of_object(run.history, lacked)
+    return FinalReads(run).of_object(run.history, lacked)
 
 
 @pytest.mark.parametrize("missing_in", [of_set, of_object])
@@ -34,14 +34,18 @@ def of_object(run):
         pytest.param([], [(1,), (1, 2), ()], {1: {2}, 2: {0, 2}, 3: "lost"}, id="every server lacks it"),
         pytest.param([], [(1,), None, (2,)], {1: {2}, 2: {0}, 3: "unknown"}, id="a silent server may have it"),
         pytest.param([read(400, (1, 2, 3))], [(2, 3)] * 3, {1: "lost"}, id="final reads overrule others"),
-        pytest.param([read(400, (1,)), read(450, (2, 3))], [None] * 3, {1: "unproven"}, id="the last read decides"),
-        pytest.param([read(400, (1, 3)), read(450, (), "fail")], [None] * 3, {2: "unproven"}, id="not a failed one"),
-        pytest.param([], [None] * 3, {}, id="nothing was read"),
     ],
 )
 def test_the_fate_of_a_write_depends_on_the_reads_that_lack_it(missing_in, reads, finals, expected):
     run = recording([*ADDS, *reads], finals)
     assert {write.value: fate for write, fate in missing_in(run)} == expected
+
+
+@pytest.mark.parametrize("reads", [[], [read(400, (1,))]])
+def test_an_ordinary_read_decides_nothing(reads):
+    run = recording([*ADDS, *reads], [None] * 3)
+    assert not list(of_set(run))
+    assert list(of_object(run)) == [(add, "unread") for add in ADDS]
 
 
 def test_a_missing_write_is_found_whatever_the_bound_of_the_clocks():

@@ -7,7 +7,6 @@ from support.plans.small import plans_of
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.metrics import METRICS
-from splitbrain.experiments.measure.metrics.reading import LOSSES
 from splitbrain.experiments.run.execute import execute
 
 STORE = "name: store\ncluster: {nodes: 3}\nduration: 1s\n"
@@ -73,11 +72,10 @@ def test_other_questions_get_none(tmp_path):
     assert plan.final is None
 
 
-def test_each_count_of_losses_in_the_final_state_is_such_a_question():
-    counts = {
-        name for name, metric in METRICS.items() if metric.of_final_state and metric.harm and "lost" in metric.harm
-    }
-    assert counts <= set(LOSSES) <= set(METRICS)
+def test_each_count_of_losses_needs_final_reads_and_includes_the_final_phase():
+    of_losses = {name for name, metric in METRICS.items() if metric.harm and "lost" in metric.harm}
+    needing = {name for name, metric in METRICS.items() if metric.needs_final_reads}
+    assert of_losses <= needing <= {name for name, metric in METRICS.items() if metric.of_final_state}
 
 
 @pytest.mark.parametrize(

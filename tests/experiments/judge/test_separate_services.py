@@ -61,7 +61,7 @@ def test_two_stores_lose_no_writes_and_differ_in_no_keys_by_their_equal_keys(tmp
         {"name": f"of-{name}", "service": name, "siblings": {"rate": "50/s", "keys": keys, "settle": "2s"}}
         for name, keys in (("a", 2), ("b", 5))
     ]
-    metrics = run_of(services, tmp_path, workload=workloads, check=[], duration="4s").metrics
+    metrics = run_of(services, tmp_path, workload=workloads, check=[], duration="4s", final={}).metrics
     assert [metrics[name] for name in ("writes_lost", "stale_reads_share", "keys_apart")] == [0, 0, 0]
     assert (metrics["fullest_server"], metrics["emptiest_server"]) == (1, 1)
     assert "converged_ms" in metrics
@@ -104,7 +104,7 @@ def test_the_report_draws_only_the_accused_services_leaders(check: str, fields: 
 def test_two_stores_of_carts_lose_no_items_by_their_equal_keys(tmp_path: Path) -> None:
     services = {name: {"nodes": 3, "carts": {}} for name in "ab"}
     workloads = [{"name": f"of-{name}", "service": name, "carts": {"rate": "40/s", "settle": "2s"}} for name in "ab"]
-    metrics = run_of(services, tmp_path, workload=workloads, check=[], duration="4s").metrics
+    metrics = run_of(services, tmp_path, workload=workloads, check=[], duration="4s", final={}).metrics
     assert (metrics["items_lost"], metrics["stale_carts_share"] < 0.01) == (0, True)
 
 

@@ -1,7 +1,8 @@
-"""The metric `writes_lost` agrees with the checker `writes-kept` on which last reads prove a loss."""
+"""Which last reads let the checkers of siblings judge, as in a history file. Their metrics need final reads."""
 
 import pytest
 from msgspec.structs import replace
+from support.histories.timelines import with_final_reads
 
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.actors.message import Value
@@ -11,6 +12,7 @@ from splitbrain.experiments.measure.metrics import METRICS, Sample
 from splitbrain.experiments.measure.recording import Observed, record
 
 MS = 1_000_000
+LATE = {"intended_ns": 10_000 * MS, "invoke_ns": 10_000 * MS, "return_ns": 10_010 * MS, "ended_ns": 10_010 * MS}
 
 
 def operation(function: str, key: str, at_ms: int, *, value: Value = None, result: Value = None) -> Operation:
@@ -44,21 +46,21 @@ KEPT = put_and_get("k3", after_ms=100, finds=True)
 
 
 @pytest.mark.parametrize(
-    ("history", "valid", "lost"),
+    ("history", "valid"),
     [
-        (KEPT, True, 0),
-        (LOST, False, 1),
-        (TOO_SOON, "unknown", None),
-        (KEPT + TOO_SOON, "unknown", None),
-        (LOST + TOO_SOON, False, 1),
-        (KEPT[:1], "unknown", None),  # no last read
+        (KEPT, True),
+        (LOST, False),
+        (TOO_SOON, "unknown"),
+        (KEPT + TOO_SOON, "unknown"),
+        (LOST + TOO_SOON, False),
+        (KEPT[:1], "unknown"),  # no last read
     ],
 )
-def test_a_write_counts_as_lost_only_where_the_checker_is_sure_of_it(history, valid, lost) -> None:
+def test_only_a_late_read_lets_the_checker_be_sure_and_none_gives_a_count(history, valid) -> None:
     empty = record(Topology(("lan",) * 4, 1), 2_000 * MS, 0, ())  # with one server, no copy can lag
     run = replace(empty, models={"siblings": "siblings"}, history=sorted(history, key=lambda one: one.invoke_ns))
     assert CHECKERS["writes-kept"](run).valid == valid
-    assert METRICS["writes_lost"].of(Sample(run, run.history)) == lost
+    assert METRICS["writes_lost"].of(Sample(run, run.history)) is None
 
 
 @pytest.mark.parametrize(("is_resent", "count"), [(False, 1), (True, 0)])
@@ -75,4 +77,7 @@ def test_a_put_that_was_sent_twice_may_show_again_as_for_the_checker(function, c
     events = [Observed(5 * MS, 3, Retried(process=0, attempt=2))] if is_resent else []
     run = replace(record(Topology(("lan",) * 4, 3), 2_000 * MS, 0, ()), history=history, events=events)
     assert CHECKERS[checker](run).valid is is_resent
-    assert METRICS[metric].of(Sample(run, run.history)) == count
+
+    final = with_final_reads([*history[:2], replace(history[2], **LATE)], model="siblings")
+    final = replace(final, events=[*events, *final.events])
+    assert METRICS[metric].of(Sample(final, final.history)) == count

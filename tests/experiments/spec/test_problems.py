@@ -362,11 +362,6 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
             "chaos[0].delay.time",
             "which is 80min: a tombstone must outlive",
         ),
-        (
-            {"system": "dynamo", "workload": "siblings", "check": "[deletes-final]"},
-            "workload.siblings.settle",
-            "some seconds that only read",
-        ),
         ({"check": None}, "", "ok whatever happens"),
         ({"check": None, "system": "etcd"}, "", "nothing checks the values"),
         (

@@ -7,11 +7,12 @@ Servers 0 and 1 are in the region `us` and server 2 is in `eu`. Each region has 
 from msgspec.structs import replace
 from support.histories import made
 
+from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.metrics import measure
 from splitbrain.experiments.measure.recording import Observed, Unsent
-from splitbrain.experiments.measure.recording.recording import HeldEvents
+from splitbrain.experiments.measure.recording.recording import FinalRecord, HeldEvents
 
 US, EU = 3, 4  # the client nodes
 TOPOLOGY = Topology(("us", "us", "eu", "us", "eu"), 3)
@@ -67,6 +68,20 @@ def recording(history=(), *, events=(), model=None, topology=TOPOLOGY, **fields)
         end_ns=12_000 * MS,
         **fields,
     )
+
+
+def with_final_reads(history=(), *, events=(), **fields):
+    """A `recording` with a final phase. The operations that are due from 10,000 on are its reads, sent to server 0."""
+    final = FinalRecord(healed_ns=8_500 * MS, wait_from_ns=9_500 * MS, reads_from_ns=10_000 * MS)
+    reads = [read for read in history if read.intended_ns >= final.reads_from_ns]
+    sent = [(10_000, US, FinalReadSent(read.process, 0)) for read in reads]
+    planned = [(10_000, US, FinalReadsLeft(len(reads))), (10_000, EU, FinalReadsLeft(0))]
+    return recording(history, events=[*events, *planned, *sent], final=final, **fields)
+
+
+def final_metrics_of(history=(), **fields):
+    """All metrics of `with_final_reads`."""
+    return measure(with_final_reads(history, **fields))
 
 
 def metrics_of(history=(), **fields):

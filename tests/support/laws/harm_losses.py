@@ -100,5 +100,7 @@ def _without_final_reads(run):
         yield "the table does not say once whether losses were not checked"
     if run.impact.has_all_writes:
         yield "no write was lost, though nothing shows that"
-    if run.impact.checks_losses and not lost(run) and run.history.rows(ACKNOWLEDGED) != [(0,)]:
-        yield "losses were checked, without final reads or a check"
+    if losses(run):
+        yield "a write is called lost without final reads"
+    if run.impact.checks_losses and run.history.rows(ACKNOWLEDGED) != [(0,)]:
+        yield "losses were checked, without final reads"

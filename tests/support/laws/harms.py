@@ -18,7 +18,7 @@ from support.laws.harm_files import (
     draw_lossy_file,
     draw_worsening_file,
 )
-from support.laws.harm_losses import gone, lost, unproven
+from support.laws.harm_losses import lost, unproven
 from support.laws.harm_truth import untrue
 from support.laws.stored_files import against, ran
 
@@ -46,15 +46,13 @@ def agreed(seed, store, draw=draw_faulty_file):
 
 
 def proven(seed, store):
-    """Final reads change nothing before them, so they also judge the same run without them."""
+    """A run calls lost what its final reads lack, and the same run without them calls nothing lost."""
     file = draw_lossy_file(seed)
     unread, read = ran(file, store), ran(file | {"final": {}}, store)
     for run in (unread, read):
         problems = [*unproven(run), *miscounted(run)]
         require(not problems, "\n".join(problems), run.file)
-    _, most = gone(read)
-    require(lost(unread) <= most, f"{lost(unread)} are lost, but final reads show that at most {most} are gone", file)
-    return {"by a record" if lost(unread) else "by final reads" if lost(read) else "none"}
+    return {"by final reads" if lost(read) else "none"}
 
 
 def true(seed, store, draw=draw_faulty_file):

@@ -201,6 +201,6 @@ CARTS_KEPT = Checker(
     models=("carts",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     properties=("changes of several regions are kept",),
 )

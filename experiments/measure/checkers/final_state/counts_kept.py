@@ -117,6 +117,6 @@ COUNTS_KEPT = Checker(
     models=("changes",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     properties=("changes of several regions are kept",),
 )

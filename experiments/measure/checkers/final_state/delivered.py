@@ -255,7 +255,7 @@ DELIVERED = Checker(
     models=("messages",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("lost-write", "duplicate-delivery", "phantom-element"),
     properties=("one effect for each message",),
 )

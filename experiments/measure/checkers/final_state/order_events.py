@@ -99,7 +99,7 @@ EVENTS_TOLD = Checker(
     models=("orders",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("lost-write", "duplicate-delivery", "phantom-element"),
     properties=("one event for each order",),
 )

@@ -76,6 +76,6 @@ REPLICATED = Checker(
     models=PROGRAM_MODELS,
     bytes_an_operation=500,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     compares_servers=True,
 )

@@ -200,6 +200,6 @@ TRANSFERS_KEPT = Checker(
     models=("transfers",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     properties=("transfers happen as a whole",),
 )

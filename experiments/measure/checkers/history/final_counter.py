@@ -172,7 +172,7 @@ def _of_run(run: Recording) -> Verdict:
 
 
 _counter = partial(
-    Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True, judges_losses=True
+    Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True, needs_final_reads=True
 )
 
 G_COUNTER = _counter("g-counter", g_counter, models=("g-counter",))

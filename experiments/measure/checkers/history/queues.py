@@ -263,7 +263,7 @@ QUEUE = Checker(
     models=("fifo-queue",),
     reads_files=True,
     bytes_an_operation=400,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("lost-write", "duplicate-delivery", "phantom-element", "writes-reordered"),
     any_order=True,
 )
@@ -274,7 +274,7 @@ TOTAL_QUEUE = Checker(
     models=("fifo-queue", "unordered-queue"),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     compares_servers=True,
     finds=("lost-write", "phantom-element"),
 )

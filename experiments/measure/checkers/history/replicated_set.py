@@ -143,7 +143,7 @@ FINAL_READS = Checker(
     models=("linearizable-set",),
     bytes_an_operation=800,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("lost-write", "phantom-element"),
     compares_servers=True,
 )

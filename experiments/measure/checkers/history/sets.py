@@ -218,7 +218,7 @@ SET = Checker(
     models=("linearizable-set",),
     bytes_an_operation=400,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("phantom-element",),
 )
 
@@ -228,6 +228,6 @@ SET_FULL = Checker(
     models=("linearizable-set",),
     bytes_an_operation=800,
     reads_the_end=True,
-    judges_losses=True,
+    needs_final_reads=True,
     finds=("lost-write", "phantom-element"),
 )

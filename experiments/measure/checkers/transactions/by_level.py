@@ -10,7 +10,7 @@ from splitbrain.experiments.measure.checkers.checker import Checker
 from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS
 from splitbrain.experiments.measure.checkers.transactions.list_append import LIST_APPEND
 from splitbrain.experiments.measure.checkers.transactions.predicate import PREDICATE
-from splitbrain.experiments.measure.checkers.transactions.runs import PROGRAM_MODELS, at_level
+from splitbrain.experiments.measure.checkers.transactions.runs import PROGRAM_MODELS, READ_FINALLY, at_level
 from splitbrain.experiments.measure.checkers.transactions.rw_register import RW_REGISTER
 from splitbrain.experiments.measure.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.measure.recording import Recording
@@ -71,6 +71,7 @@ def _level(name: str) -> Checker:
         of_run,
         models=("list-append", "rw-register", "predicate", *PROGRAM_MODELS),
         reads_files=True,
+        finds_losses_in=READ_FINALLY,
         bytes_an_operation=8_000,
         properties=NAMED[name],
         any_order=True,

@@ -22,7 +22,7 @@ from splitbrain.experiments.measure.checkers.transactions.list_edges import list
 from splitbrain.experiments.measure.checkers.transactions.lists import Lists, lists_of
 from splitbrain.experiments.measure.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.measure.checkers.transactions.observed import of_lists
-from splitbrain.experiments.measure.checkers.transactions.runs import at_planned_levels
+from splitbrain.experiments.measure.checkers.transactions.runs import READ_FINALLY, at_planned_levels
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by the order of appends"
@@ -94,6 +94,7 @@ LIST_APPEND = Checker(
     partial(at_planned_levels, "list-append", list_append),
     models=("list-append", "txn-list-append"),
     reads_files=True,
+    finds_losses_in=READ_FINALLY,
     bytes_an_operation=2_000,
     finds=(
         *("G0", "G1a", "G1b", "G1c", "G-single", "G-nonadjacent", "G2-item", "lost-update", "dirty-update"),

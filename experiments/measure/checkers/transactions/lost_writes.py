@@ -18,12 +18,12 @@ from splitbrain.experiments.measure.checkers.final_reads import why_unfinished
 from splitbrain.experiments.measure.checkers.linearizable.explanation import show
 from splitbrain.experiments.measure.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.measure.checkers.transactions.levels import LEVELS, weakest
+from splitbrain.experiments.measure.checkers.transactions.runs import READ_FINALLY
 from splitbrain.experiments.measure.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
 from splitbrain.experiments.measure.recording.long_history import Placed
 
-MODELS = ("list-append", "rw-register", "txn-list-append")
 OF_ONE_CASE = ("broken_by", "window", "picture")  # the evidence on the case that a verdict's reason describes
 
 
@@ -36,7 +36,7 @@ class FinalState(NamedTuple):
 
 def with_lost_writes(verdict: Verdict, run: Recording) -> Verdict:
     """The verdict on a level, made invalid if a write is lost, or unknown if final reads are missing."""
-    reads = [read for read in final_reads(run) if run.models.get(read.operation.workload) in MODELS]
+    reads = [read for read in final_reads(run) if run.models.get(read.operation.workload) in READ_FINALLY]
     if not reads:
         return verdict
     states = _final_states(reads, final_servers(run))

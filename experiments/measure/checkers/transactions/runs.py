@@ -11,6 +11,8 @@ from splitbrain.experiments.measure.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.measure.recording import Recording
 
 PROGRAM_MODELS = ("txn-list-append", "txn-rw-register")
+READ_FINALLY = ("list-append", "rw-register", "txn-list-append")
+"""The models whose final reads show a lost write."""
 
 
 def at_level(check: Callable[..., Verdict], history: Sequence[Operation], run: Recording, level: str) -> Verdict:

@@ -17,7 +17,7 @@ from splitbrain.experiments.measure.checkers.transactions.register_judging impor
     judge_weak_level,
 )
 from splitbrain.experiments.measure.checkers.transactions.registers import Registers, registers_of
-from splitbrain.experiments.measure.checkers.transactions.runs import at_planned_levels
+from splitbrain.experiments.measure.checkers.transactions.runs import READ_FINALLY, at_planned_levels
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes"
@@ -74,6 +74,7 @@ RW_REGISTER = Checker(
     partial(at_planned_levels, "rw-register", rw_register),
     models=("rw-register", "txn-rw-register"),
     reads_files=True,
+    finds_losses_in=READ_FINALLY,
     bytes_an_operation=4_000,
     finds=(
         *("G0", "G1a", "G1b", "G1c", "G-single", "G-nonadjacent", "G2-item", "lost-update"),

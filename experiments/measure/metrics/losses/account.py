@@ -8,13 +8,7 @@ from typing import TYPE_CHECKING
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.measure.checkers.final_reads import settled, why_too_early, why_unfinished, why_unread
-from splitbrain.experiments.measure.metrics.losses.items import (
-    ITEMS,
-    UNREADABLE,
-    Item,
-    why_unproven,
-    workloads_that_hide,
-)
+from splitbrain.experiments.measure.metrics.losses.items import ITEMS, UNREADABLE, Item, workloads_that_hide
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
 from splitbrain.experiments.measure.metrics.sample import NoValue
 from splitbrain.experiments.measure.recording import Recording
@@ -53,17 +47,15 @@ class Losses:
 
 @once_per_history
 def losses_in(run: Recording) -> dict[str, Losses]:
-    """By the name of each item that a run's workloads write. `run` has its final phase, if there was one."""
-    written = [item for item in ITEMS if item.is_written_in(run)]
-    if written and run.final:
+    """By the name of each item that a run's workloads write. It is empty if the run has no final phase."""
+    written = [item for item in ITEMS if item.is_written_in(run)] if run.final else []
+    if written:
         run = settled(run)
     return {item.name: _losses_of(item, run) for item in written}
 
 
 def why_final_reads_may_hide(run: Recording) -> str:
-    """Why a run's final reads may not show all that is missing; empty if they do, or if it has no final phase."""
-    if run.final is None:
-        return ""
+    """Why a run's final reads may not show all that is missing; empty if they do."""
     return why_unread(run) or (_UNFINISHED if why_unfinished(run, final_reads(run)) else "")
 
 
@@ -105,11 +97,10 @@ def _add(losses: Losses, write: Operation, fate: Fate | Servers, run: Recording)
             losses.maybe_lost.append(write)
             losses.why_unproven = losses.why_unproven or why_too_early(run)
         case "waiting":
-            if run.final:
-                losses.maybe_lost.append(write)
+            losses.maybe_lost.append(write)
             losses.why_unproven = "consumers were still at work at the last read, so the missing messages may yet come"
-        case "unproven":
-            losses.why_unproven = losses.why_unproven or why_unproven(run)
+        case "unread":
+            losses.why_unseen = losses.why_unseen or "some keys that were written got no final read"
         case servers:
             losses.lagging.append((write, servers))
 

@@ -15,18 +15,16 @@ from splitbrain.experiments.measure.metrics.distributed import last_read_of_orde
 from splitbrain.experiments.measure.metrics.messages import effects_by_system
 from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.once_per_run import once_per_history
-from splitbrain.experiments.measure.metrics.replicas import judged_stores
+from splitbrain.experiments.measure.metrics.replicas import NO_LATE_READ, judged_stores
 from splitbrain.experiments.measure.metrics.sample import NoValue, Sample
 from splitbrain.experiments.measure.metrics.stale_reads import has_registers_or_sets, histories_by_store, stale_reads
 from splitbrain.experiments.measure.recording import Recording, of_kinds
-from splitbrain.experiments.measure.recording.final_phase import final_servers
-from splitbrain.experiments.measure.recording.long_history import by_key
-from splitbrain.experiments.measure.recording.pending_work import faults_in, settle_times_in
+from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.measure.recording.long_history import by_key, of_functions
 from splitbrain.experiments.measure.recording.services import sent_by
 
 if TYPE_CHECKING:  # few runs miss a write, so these and the checkers are imported late
-    from splitbrain.experiments.measure.metrics.losses.missing_writes import Fate, Lacked, LastReads, Missing, Servers
-    from splitbrain.experiments.measure.metrics.losses.proofs import Proof
+    from splitbrain.experiments.measure.metrics.losses.missing_writes import Fate, FinalReads, Lacked, Missing, Servers
 
 UNREADABLE = (NoValue, TypeError, ValueError, LookupError)  # a user's class may give results of any shape
 _NO_READ = "no read succeeded"
@@ -56,17 +54,9 @@ def finished_ns(write: Operation) -> int:
     return write.return_ns or write.ended_ns or write.invoke_ns
 
 
-def why_unproven(run: Recording) -> str:
-    """Why a write that only an ordinary read lacks does not count as lost, with the remedy."""
-    remedy = "its key got no final read" if run.final else "add `final: {}` to the file"
-    return f"a last read misses a write, but came too soon or may have met a lagging copy; {remedy}"
-
-
 @once_per_history
 def workloads_that_hide(run: Recording) -> frozenset[str]:
     """The workloads of registers and sets that wrote a key without a final read, or replaced the value of a write."""
-    if run.final is None:
-        return frozenset(name for name, model in run.models.items() if model in MODELS)
     finals, hiding = final_servers(run), set[str]()
     for history in histories_by_store(run):
         writers: dict[str, set[str]] = {}  # by key, the workloads that got an acknowledgement
@@ -84,15 +74,15 @@ def workloads_that_hide(run: Recording) -> frozenset[str]:
     return frozenset(hiding)
 
 
-def _last_reads(run: Recording, is_proof: Proof | None = None) -> LastReads:
-    from splitbrain.experiments.measure.metrics.losses.missing_writes import LastReads
+def _final_reads_of(run: Recording) -> FinalReads:
+    from splitbrain.experiments.measure.metrics.losses.missing_writes import FinalReads
 
-    return LastReads(run, is_proof) if is_proof else LastReads(run)
+    return FinalReads(run)
 
 
 def _rolled_back(run: Recording) -> Iterator[Missing]:
     """The writes that a promoted standby lacked, by the servers' own record, unless the final reads show them all."""
-    if not any(of_kinds(run.events, Promoted)) or (run.final and not workloads_that_hide(run)):
+    if not any(of_kinds(run.events, Promoted)) or not workloads_that_hide(run):
         return
     from splitbrain.experiments.measure.metrics.losses.promotions import lost_in_promotions
 
@@ -113,45 +103,43 @@ def _of_registers_and_sets(run: Recording) -> Iterator[Missing]:
         return
     if not found.is_tested:
         raise NoValue("no read began after a write to its key was acknowledged")
-    if not found.missed_finally and not found.missed_last:
-        return
-    from splitbrain.experiments.measure.metrics.losses.proofs import of_whole_store
-
-    is_proof = of_whole_store(run)
-    if not found.missed_finally and not any(is_proof(*missed) for missed in found.missed_last):
-        raise NoValue(why_unproven(run))  # without a further pass over the history
-    for history in histories_by_store(run):
-        yield from _last_reads(run, is_proof).of_registers_and_sets(history)
+    if found.missed_finally:  # else the history needs no further pass
+        for history in histories_by_store(run):
+            yield from _final_reads_of(run).of_registers_and_sets(history)
 
 
 def _of_siblings(run: Recording) -> Iterator[Missing]:
     if "siblings" not in run.models.values():
         return
     stores = [store for _, store in judged_stores(Sample(run, ()))]
-    if any(store.lost for store in stores) or (stores and final_reads_differ(run)):
+    if any(store.lost for store in stores) or (stores and (final_reads_differ(run) or _has_unread_puts(run))):
         yield from _missing_puts(run)
     if not stores and not has_registers_or_sets(run):
         raise NoValue("no put was acknowledged")
     if not all(store.last_reads for store in stores):
-        remedy = "raise `final.timeout`" if run.final else "add `final: {}`"
-        raise NoValue(f"no read came late enough after the last write and fault; {remedy}")
+        raise NoValue(NO_LATE_READ)
+
+
+def _has_unread_puts(run: Recording) -> bool:
+    """Whether a key got a put, but no final read."""
+    read_keys = {read.key for _, read in final_reads(run) if read.outcome == "ok"}
+    return any(put.key not in read_keys for put in of_functions(run.history, "put"))
 
 
 def _missing_puts(run: Recording) -> Iterator[Missing]:
     """The missing puts of `siblings`. In a store that keeps the last write, one may have been overwritten."""
     from splitbrain.experiments.measure.metrics.last_write_wins import WriteOrder, overwriting_clients
-    from splitbrain.experiments.measure.metrics.losses.proofs import of_whole_store
 
     def newer_than_result(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         written_ns = WriteOrder(writes, run.clock_bound_ns).written_ns(read)
         return (write for write in writes if write.invoke_ns > written_ns)
 
-    reads, overwriting = _last_reads(run, of_whole_store(run)), overwriting_clients(run)
+    overwriting = overwriting_clients(run)
     newer_than_reads = {}
     if overwriting:  # a put that is newer than what the reads return was not overwritten, but is missing all the same
-        newer = missing_of_keys(run, reads, "siblings", newer_than_result)
+        newer = missing_of_keys(run, "siblings", newer_than_result)
         newer_than_reads = {(write.process, write.invoke_ns): fate for write, fate in newer}
-    for write, fate in missing_of_keys(run, reads, "siblings", _lacked_puts):
+    for write, fate in missing_of_keys(run, "siblings", _lacked_puts):
         as_newer = newer_than_reads.get((write.process, write.invoke_ns))
         if write.node not in overwriting or _is_fate(as_newer):
             yield write, fate
@@ -166,51 +154,45 @@ def _is_fate(finding: Fate | Servers | None) -> TypeGuard[Fate]:
     return isinstance(finding, str)
 
 
-def missing_of_keys(run: Recording, reads: LastReads, model: str, lacked: Lacked) -> Iterator[Missing]:
+def missing_of_keys(run: Recording, model: str, lacked: Lacked) -> Iterator[Missing]:
     """The missing writes of a model's workloads, each of whose reads returns one key whole."""
+    reads = _final_reads_of(run)
     for system in Sample(run, run.history).systems:
         for _, placed in by_key(_of_model(system.recording, model)):
             yield from reads.of_object([operation for _, operation in placed], lacked)
 
 
-def _of_services(run: Recording, reads: LastReads, model: str, lacked: Lacked) -> Iterator[Missing]:
+def _of_services(run: Recording, model: str, lacked: Lacked) -> Iterator[Missing]:
     """The missing writes of a model's workloads, whose reads return all that was written through their service."""
-    topology = run.topology
+    topology, reads = run.topology, _final_reads_of(run)
     for service in dict.fromkeys(map(topology.service_of, topology.clients)):
         clients = [node for node in topology.clients if topology.service_of(node) == service]
         yield from reads.of_object(sent_by(_of_model(run, model), clients), lacked)
 
 
 def _missing_items(run: Recording) -> Iterator[Missing]:
-    """The items of carts that the last reads lack."""
-    from splitbrain.experiments.measure.checkers.final_state.delays import REGIONS_SETTLE
-    from splitbrain.experiments.measure.metrics.losses.proofs import late_enough
-
+    """The items of carts that the final reads lack."""
     if not any(read.function == "read" and read.outcome == "ok" for read in _of_model(run, "carts")):
         raise NoValue(_NO_READ)
-    is_proof = late_enough(faults_in(run), settle_times_in(run, REGIONS_SETTLE))
-    return missing_of_keys(run, _last_reads(run, is_proof), "carts", _lacked_items)
+    return missing_of_keys(run, "carts", _lacked_items)
 
 
 def _missing_messages(run: Recording) -> Iterator[Missing]:
-    """The messages that the last reads lack. Such a read shows the one inbox, so it needs no further proof."""
+    """The messages that the final reads lack."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         return _not_among(read.result, writes, read)
 
     systems = effects_by_system(Sample(run, ()))
     for system, effects in systems:
-        for write, fate in _of_services(system.recording, _last_reads(run), "messages", lacked):
-            if fate in ("lost", "unproven"):
-                yield write, "waiting" if effects and effects.is_too_soon else "lost"
-            else:
-                yield write, fate
+        for write, fate in _of_services(system.recording, "messages", lacked):
+            yield write, "waiting" if fate == "lost" and effects and effects.is_too_soon else fate
     if not systems or any(effects is None for _, effects in systems):
         raise NoValue(_NO_READ)
 
 
 def _missing_orders(run: Recording) -> Iterator[Missing]:
-    """The orders that the last reads lack."""
+    """The orders that the final reads lack."""
 
     def lacked(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
         result: Any = read.result  # the orders, and then their events
@@ -231,15 +213,11 @@ def _missing_events(run: Recording) -> Iterator[Missing]:
 
 
 def _of_orders(run: Recording, lacked: Lacked) -> Iterator[Missing]:
-    from splitbrain.experiments.measure.checkers.final_state.delays import held_up_in
-    from splitbrain.experiments.measure.metrics.losses.proofs import late_enough
-
     for system in Sample(run, run.history).systems:
         orders = _of_model(system.recording, "orders")
         if orders and last_read_of_orders(Sample(system.recording, orders)) is None:
             raise NoValue(_NO_READ)
-    reads = _last_reads(run, late_enough(held_up_in(run), settle_times_in(run)))
-    return _of_services(run, reads, "orders", lacked)
+    return _of_services(run, "orders", lacked)
 
 
 def _of_model(run: Recording, model: str) -> Sequence[Operation]:

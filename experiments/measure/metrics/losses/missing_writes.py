@@ -1,8 +1,7 @@
-"""The acknowledged writes that the deciding reads of their key lack.
+"""The acknowledged writes that the final reads of their key lack.
 
-The *deciding* reads of a key are its final reads, or without those its last read. A write is lost if all final reads
-lack it, or that of the last leader: a copy on a deposed primary, or on a standby that followed it, will not last.
-An ordinary read may have met the only replica that lacks a write, so it needs a `Proof`.
+A write is lost if all final reads lack it, or that of the last leader: a copy on a deposed primary, or on a standby
+that followed it, will not last.
 """
 
 from collections import defaultdict
@@ -14,11 +13,10 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.measure.checkers.final_reads import why_too_early
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
-from splitbrain.experiments.measure.metrics.losses.items import finished_ns
-from splitbrain.experiments.measure.metrics.losses.proofs import LastLeaders, Proof, no_proof
 from splitbrain.experiments.measure.metrics.missed_writes import Writes, keys_of, keys_of_piece
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.measure.recording.leadership import Belief, beliefs
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 
 WriteId = TypeVar("WriteId")
@@ -29,7 +27,7 @@ Fate: TypeAlias = Literal[
     "unknown",  # a server whose final read failed may have it
     "early",  # the final reads would prove the loss, but the system had not settled
     "waiting",  # a message that consumers may still get
-    "unproven",  # only an ordinary read lacks it
+    "unread",  # its key has no final read that succeeded
 ]
 Servers: TypeAlias = frozenset[NodeId]
 Missing: TypeAlias = tuple[Operation, Fate | Servers]
@@ -38,12 +36,11 @@ Lacked: TypeAlias = Callable[[Sequence[Operation], Operation], Iterable[Operatio
 """Gives those of some writes that a read lacks, although they were acknowledged before it and not overwritten."""
 
 
-class LastReads:
+class FinalReads:
     """Finds the missing writes of one run."""
 
-    def __init__(self, recording: Recording, is_proof: Proof = no_proof) -> None:
+    def __init__(self, recording: Recording) -> None:
         self._recording = recording
-        self._is_proof = is_proof
         self._leaders = LastLeaders(recording)
         self._final_servers = final_servers(recording)
 
@@ -57,10 +54,10 @@ class LastReads:
             keys = keys_of(history, bound_ns)
         fates: dict[tuple[str, int | None], list[Fate | Servers]] = defaultdict(list)  # by key and acknowledgement
         for writes, all_reads in keys:
-            reads = self._deciding(writes.shown_to(all_reads))
+            reads = self._final_ones(writes.shown_to(all_reads))
             for number, fate in self._fates(reads, [writes.all_missed_by(read) for read in reads]):
                 acknowledged_ns = writes.ends_ns[number] - bound_ns  # `Writes` has added the clocks' bound
-                fates[reads[0].key, acknowledged_ns].append(self._if_proven(fate, reads[0], acknowledged_ns))
+                fates[reads[0].key, acknowledged_ns].append(fate)
         if not fates:
             return
         # `Writes` knows a write only by its number and its times, so a second pass finds the operations.
@@ -73,20 +70,19 @@ class LastReads:
     def of_object(self, operations: Sequence[Operation], lacked: Lacked) -> Iterator[Missing]:
         """The missing writes among all operations on something that each read returns whole."""
         writes = [write for write in operations if write.function not in READS]
-        reads = self._deciding(read for read in operations if read.function in READS and read.outcome == "ok")
+        reads = self._final_ones(read for read in operations if read.function in READS and read.outcome == "ok")
+        if not reads:
+            yield from ((write, "unread") for write in writes if write.outcome == "ok")
+            return
         by_id = {(write.process, write.invoke_ns): write for write in writes}
         missed_by_read = [[(write.process, write.invoke_ns) for write in lacked(writes, read)] for read in reads]
         for write_id, fate in self._fates(reads, missed_by_read):
-            write = by_id[write_id]
-            yield write, self._if_proven(fate, reads[0], finished_ns(write))
-
-    def _if_proven(self, fate: Fate | Servers, read: Operation, acknowledged_ns: int) -> Fate | Servers:
-        return "lost" if fate == "unproven" and self._is_proof(read, acknowledged_ns) else fate
+            yield by_id[write_id], fate
 
     def _fates(
         self, reads: Sequence[Operation], missed_by_read: Sequence[Iterable[WriteId]]
     ) -> Iterator[tuple[WriteId, Fate | Servers]]:
-        """Each write that any of a key's deciding reads lacks."""
+        """Each write that any of a key's final reads lacks."""
         lacking: dict[WriteId, list[Operation]] = defaultdict(list)
         for read, missed in zip(reads, missed_by_read, strict=True):
             for write_id in dict.fromkeys(missed):
@@ -96,27 +92,18 @@ class LastReads:
                 yield write_id, "lost" if self._had_settled else "early"
             elif len(its_reads) == len(reads):
                 yield write_id, self._fate(reads)
-            else:  # several reads decide only if they are final
+            else:
                 yield write_id, frozenset(self._final_servers[read.process] for read in its_reads)
 
     def _is_of_last_leader(self, read: Operation) -> bool:
-        """Whether a read is a final one that the last leader answered. An old run may not record who answered."""
-        asked = self._final_servers.get(read.process)
-        return asked is not None and self._leaders.led(asked if read.server is None else read.server, read)
+        """Whether the last leader answered a final read. An old run may not record who answered."""
+        return self._leaders.led(self._final_servers[read.process] if read.server is None else read.server, read)
 
-    def _deciding(self, reads: Iterable[Operation]) -> list[Operation]:
-        """The deciding ones among a key's successful reads, which come in order of invocation."""
-        final, last = [], []
-        for read in reads:
-            if read.process in self._final_servers:
-                final.append(read)
-            last = [read]
-        return final or last
+    def _final_ones(self, reads: Iterable[Operation]) -> list[Operation]:
+        return [read for read in reads if read.process in self._final_servers]
 
     def _fate(self, reads: Sequence[Operation]) -> Fate:
-        """The fate of a write that all of these deciding reads lack."""
-        if reads[0].process not in self._final_servers:
-            return "unproven"
+        """The fate of a write that all of these final reads lack."""
         servers = {self._final_servers[read.process] for read in reads}
         if not servers >= self._asked_finally[reads[0].workload]:
             return "unknown"
@@ -133,3 +120,29 @@ class LastReads:
         for _, read in final_reads(self._recording):
             asked[read.workload].add(self._final_servers[read.process])
         return asked
+
+
+class LastLeaders:
+    """The leader with the highest term in each service. The other servers end up with its data, or are never read.
+
+    A service with several groups has none, since a run does not record the group of a key.
+    """
+
+    def __init__(self, run: Recording) -> None:
+        self._run = run
+
+    def led(self, server: NodeId, read: Operation) -> bool:
+        """Whether a server is a last leader, and was in office when a read ended."""
+        belief = self._by_server.get(server)
+        return belief is not None and belief.start_ns <= (read.return_ns or 0) <= belief.end_ns
+
+    @cached_property
+    def _by_server(self) -> dict[NodeId, Belief]:
+        held = beliefs(self._run.events, self._run.end_ns)
+        leaders = {}
+        for servers in self._run.topology.services.values():
+            of_service = [belief for belief in held if belief.node in servers]
+            if len({belief.group for belief in of_service}) == 1:
+                last = max(of_service, key=lambda belief: (belief.term, belief.start_ns))
+                leaders[last.node] = last
+        return leaders

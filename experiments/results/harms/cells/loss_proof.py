@@ -15,12 +15,6 @@ def has_all_writes(runs: Sequence[Run]) -> bool:
     return all(summary.impact and summary.impact.has_all_writes for _, summary in runs)
 
 
-def has_final_reads(run: Run) -> bool:
-    """Whether a run got as far as its final reads."""
-    plan, summary = run
-    return plan.final is not None and summary.state == "complete" and bool(summary.impact) and checks_losses([run])
-
-
 def hides_losses(run: Run) -> bool:
     """Whether a run's final reads show no loss, although later writes may have covered one."""
     plan, summary = run

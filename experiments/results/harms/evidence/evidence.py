@@ -58,7 +58,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     losses: tuple[Harm, ...] | None  # None: the run's reads don't show whether writes were lost
     group_outages: tuple[GroupOutage, ...] | None = None  # the times without answers; older files lack them
     idle_spans: dict[str, tuple[Span, ...]] = {}  # by workload, its phases with a rate of 0
-    checks_losses: bool = True  # False if clients wrote, but neither final reads nor a check looked for losses
+    checks_losses: bool = True  # False if clients wrote, but the run has no final reads
     keeps_last_write: bool = False  # a store settles conflicts by the last write, so it overwrites some
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
     replies: tuple[FirstReply, ...] = ()

@@ -15,9 +15,7 @@ from splitbrain.experiments.measure.users.columns import RequestColumns
 from splitbrain.experiments.results.harms.evidence.evidence import Evidence, Facts
 from splitbrain.experiments.results.store.folder import EVIDENCE
 
-VERSION = 8  # a file of another version is ignored
-# Releases wrote these. They differ only in losses and starts of servers, and are read if they have neither.
-_WITH_OTHER_DETAILS = (4, 5, 6)
+VERSION = 9  # a file of another version is ignored
 _COLUMN = np.dtype("<i8")
 
 
@@ -47,7 +45,4 @@ def unpacked(content: bytes) -> Evidence | None:
         )
     except ValueError, zlib.error, msgspec.DecodeError:
         return None
-    may_have_losses = stored.facts.losses or requests.stale.any()  # a read that lacks a write is stale
-    has_starts = any(cause and cause.kind == "starting" for cause in stored.facts.causes)
-    is_old_but_complete = stored.version in _WITH_OTHER_DETAILS and not may_have_losses and not has_starts
-    return Evidence(stored.facts, requests) if stored.version == VERSION or is_old_but_complete else None
+    return Evidence(stored.facts, requests) if stored.version == VERSION else None

@@ -59,7 +59,7 @@ def evidence_of(plan: Plan, recording: Recording, metrics: Mapping[str, float]) 
         outages=outages,
         losses=losses_of(recording, row_at=facts.row_at if facts.faults else None),
         keeps_last_write=_keeps_last_write(before_wait),
-        checks_losses=checks_losses(plan, recording),
+        checks_losses=checks_losses(recording),
         has_whole_table=_is_kept_whole(table),
     )
     evidence = _with_optional_facts(Evidence(facts, requests), plan, recording, metrics)

@@ -1,6 +1,6 @@
 """The harms that are lost writes. Their counts are those of the metrics; a harm adds who wrote them, and when.
 
-If there is no harm, it remains to decide whether the reads prove that nothing was lost, or leave that open.
+If there is no harm, it remains to decide whether the final reads prove that nothing was lost, or leave that open.
 """
 
 from collections import Counter
@@ -10,30 +10,22 @@ from msgspec.structs import replace
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.settings import SECOND
-from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.define.plan.actors import checkers_of
-from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.measure.checkers.final_reads import why_unfinished
 from splitbrain.experiments.measure.checkers.linearizable.models.key_value import READS
-from splitbrain.experiments.measure.checkers.table import CHECKERS
 from splitbrain.experiments.measure.metrics.final_reads import RECORDS_LOST
 from splitbrain.experiments.measure.metrics.losses.account import Losses, losses_in
 from splitbrain.experiments.measure.metrics.losses.items import ITEMS, finished_ns
-from splitbrain.experiments.measure.metrics.missed_writes import MODELS
 from splitbrain.experiments.measure.metrics.sample import Sample
 from splitbrain.experiments.measure.metrics.user_table import table_of
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.measure.recording.final_phase import final_reads
+from splitbrain.experiments.measure.recording.final_phase import before_final_wait, final_reads
 from splitbrain.experiments.measure.recording.long_history import LongHistory
-from splitbrain.experiments.measure.recording.pending_work import settle_times_in
-from splitbrain.experiments.measure.recording.services import of_workloads
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.results.harms.severity import grave_harm
 from splitbrain.experiments.results.store.harms import Harm, RowCount
 from splitbrain.experiments.results.store.timeline import UserGroup
 
 MOST_SPANS = 100  # a harm has about so many spans at most, since closer ones are joined
-_CHECKS_OF_LAST_READS = ("set", "carts-kept")  # checks that find only the losses which last to the end
 _STORING_MODELS = {model for item in ITEMS for model in item.models}  # their workloads write what can be lost
 
 
@@ -43,20 +35,21 @@ def losses_of(recording: Recording, *, row_at: Callable[[int], int] | None = Non
     Args:
         row_at: gives the row of the table that covers a time in ns, if the run has rows.
     """
+    if recording.final is None:
+        return None
     by_item = losses_in(recording)
     harms = [harm for item, losses in by_item.items() for harm in _harms(recording, item, losses, row_at)]
     if records := RECORDS_LOST.of(Sample(recording, ())):
         harms.append(grave_harm("lost", item="record", count=int(records)))
     if harms:
         return tuple(harms)
-    if recording.final:
-        reads = final_reads(recording)
-        if why_unfinished(recording, reads):
-            return _doubt_about_unread_keys(recording, [read for _, read in reads])
+    reads = final_reads(recording)
+    if why_unfinished(recording, reads):
+        return _doubt_about_unread_keys(recording, [read for _, read in reads])
     has_other_model = not _STORING_MODELS.issuperset(recording.models.values())  # those can't be judged
     if has_other_model or any(losses.is_lower_bound() for losses in by_item.values()):
         return None
-    return () if _have_reads_shown_all_writes(recording) else None
+    return () if _has_writes(recording) else None
 
 
 def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -> tuple[Harm] | None:
@@ -72,57 +65,18 @@ def _doubt_about_unread_keys(recording: Recording, reads: Sequence[Operation]) -
     return None
 
 
-def checks_losses(plan: Plan, recording: Recording) -> bool:
-    """Whether a run looks for lost writes, by final reads or by a check, or has no writes to look for."""
-    names = (split_check_name(name)[0] for name in checkers_of(plan))
-    checkers = (CHECKERS[name] for name in names if name in CHECKERS)
-    has_check = any("lost-write" in checker.finds or checker.name in _CHECKS_OF_LAST_READS for checker in checkers)
-    if recording.final or has_check:
-        return True
+def checks_losses(recording: Recording) -> bool:
+    """Whether a run has final reads, or no writes to look for."""
+    return recording.final is not None or not _has_writes(recording)
+
+
+def _has_writes(recording: Recording) -> bool:
+    """Whether a write was acknowledged that the metrics would count if it were lost."""
     storing_workloads = {name for name, model in recording.models.items() if model in _STORING_MODELS}
-    has_writes = any(
+    return any(
         group.workload in storing_workloads and group.function not in READS and requests.answered.any()
-        for group, requests in table_of(recording).requests.items()
+        for group, requests in table_of(before_final_wait(recording)).requests.items()
     )
-    return not has_writes
-
-
-def _have_reads_shown_all_writes(recording: Recording) -> bool:
-    """Whether a run in which no write is missing has read enough to prove that none was lost.
-
-    For registers and sets, whose models are `MODELS`, `Losses` tells. Any other workload must have read each key after
-    its last write.
-    """
-    has_registers_or_sets = not set(recording.models.values()).isdisjoint(MODELS)
-    other_workloads = {name: model for name, model in recording.models.items() if model not in MODELS}
-    last_write_ns, last_read_ns = _last_writes_and_reads_ns(recording, other_workloads)
-    if not last_write_ns and not has_registers_or_sets:
-        return False  # nothing was written, so nothing was shown to be kept
-    # A last read may lack a write that is still on its way, which is no sign of a loss, but leaves it open.
-    wait_ns = 0 if recording.final else settle_times_in(recording).after_write_ns
-    return all(at_ns + wait_ns < last_read_ns.get(key, 0) for key, at_ns in last_write_ns.items())
-
-
-def _last_writes_and_reads_ns(recording: Recording, models: dict[str, str]) -> tuple[dict[str, int], dict[str, int]]:
-    """By key, when its last write was acknowledged, and when its last successful read began.
-
-    Args:
-        models: the model of each workload to look at. A read of `siblings` or `carts` returns one key. A read of any
-            other model returns all that its workload wrote, so the workload's name serves as the key.
-    """
-    last_write_ns: dict[str, int] = {}
-    last_read_ns: dict[str, int] = {}
-    if not models:
-        return last_write_ns, last_read_ns  # without a pass over the history
-    for operation in of_workloads(recording.history, models):
-        if operation.outcome != "ok":
-            continue
-        key = operation.key if models[operation.workload] in ("siblings", "carts") else operation.workload
-        if operation.function in READS:
-            last_read_ns[key] = operation.invoke_ns
-        else:
-            last_write_ns[key] = max(last_write_ns.get(key, 0), operation.return_ns or 0)
-    return last_write_ns, last_read_ns
 
 
 def _harms(recording: Recording, item: str, losses: Losses, row_at: Callable[[int], int] | None) -> Iterator[Harm]:

@@ -11,7 +11,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.measure.checkers.final_state.carts import cart_outcomes
 from splitbrain.experiments.measure.checkers.final_state.write_anomalies import judge_siblings
 from splitbrain.experiments.measure.metrics.losses.items import UNREADABLE, missing_of_keys
-from splitbrain.experiments.measure.metrics.losses.missing_writes import Lacked, LastReads
+from splitbrain.experiments.measure.metrics.losses.missing_writes import Lacked
 from splitbrain.experiments.measure.recording import Recording
 
 
@@ -21,7 +21,7 @@ def proven_remnants(recording: Recording, metrics: Mapping[str, float]) -> dict[
     for name, (model, lacked) in _REMOVALS.items():
         if metrics.get(name):
             with suppress(*UNREADABLE):
-                fates = [fate for _, fate in missing_of_keys(recording, LastReads(recording), model, lacked)]
+                fates = [fate for _, fate in missing_of_keys(recording, model, lacked)]
                 counts[name] = min(fates.count("lost") + fates.count("early"), int(metrics[name]))
     return counts
 
@@ -29,8 +29,8 @@ def proven_remnants(recording: Recording, metrics: Mapping[str, float]) -> dict[
 def items_back(recording: Recording) -> int:
     """How many removed items of carts any final read shows."""
     with suppress(*UNREADABLE):
-        removals = missing_of_keys(recording, LastReads(recording), "carts", _lacked_cart_removals)
-        return len({(removal.key, removal.value) for removal, _ in removals})
+        removals = missing_of_keys(recording, "carts", _lacked_cart_removals)
+        return len({(removal.key, removal.value) for removal, fate in removals if fate != "unread"})
     return 0
 
 

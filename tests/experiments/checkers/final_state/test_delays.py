@@ -72,7 +72,6 @@ IN_MEMORY = OWN_LEVELS.replace("r: 1, w: 1", "r: 2, w: 2").replace("strict", "st
 EMPTIED = """{at: 500ms, partition: {isolate: n3}, for: 1700ms},
     {at: 2100ms, crash: {nodes: n2}, for: 50ms, max_affected: all},
     {at: 2140ms, partition: {isolate: n1}, max_affected: all}"""
-LOSSES = ("events_lost", "items_lost", "items_returned", "writes_lost")
 QUICK_MEMORY = "storage: memory, anti_entropy_every: 200ms"
 NO_REPAIR = "read_repair: none, anti_entropy_every: 60s"
 APART = "{at: 500ms, partition: {isolate: n2}, for: %s}"
@@ -164,7 +163,6 @@ def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str) -
     run = run_of(text, settings, chaos)
     (verdict,) = run.verdicts.values()
     assert (verdict.valid, "end all faults earlier" in verdict.reason) == ("unknown", True)
-    assert not any(run.metrics.get(name) for name in LOSSES)
 
 
 def test_work_whose_calls_are_not_recorded_is_unknown() -> None:
@@ -252,7 +250,7 @@ def test_a_store_in_memory_may_lose_a_write_with_the_one_replica_that_its_worklo
 def test_a_recent_change_of_a_cart_does_not_excuse_the_loss_of_an_old_item() -> None:
     text = CARTS.replace("add-wins-set", "last-writer").replace("30/s, settle: 8s", "60/s, keys: 3, reads: 20%")
     run = run_of(text, "", "")
-    assert (run.verdicts["carts-kept"].valid, run.metrics["items_lost"] > 0) == (False, True)
+    assert run.verdicts["carts-kept"].valid is False
 
 
 def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
@@ -278,7 +276,7 @@ def test_a_change_after_the_last_read_does_not_excuse_a_wrong_sum() -> None:
 def test_the_settings_of_another_store_excuse_nothing(asked: str, other: str, chaos: str) -> None:
     text = TWO_STORES.replace("dynamo: {}", f"dynamo: {{{other}}}").replace("30/s", "100/s")
     run = run_of(text, asked, chaos)
-    assert (run.verdicts["writes-kept"].valid, run.metrics["writes_lost"] > 0) == (False, True)
+    assert run.verdicts["writes-kept"].valid is False
 
 
 @pytest.mark.costly

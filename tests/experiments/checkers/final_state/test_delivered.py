@@ -1,4 +1,4 @@
-"""`delivered` and `lost_messages` tell a backlog from a loss."""
+"""`delivered` tells a backlog from a loss, even in a run without final reads."""
 
 import pytest
 from msgspec.structs import replace
@@ -14,7 +14,7 @@ from splitbrain.experiments.measure.recording import Observed
 pytestmark = pytest.mark.costly
 
 
-def summary_of(*, settle_s, chaos=(), check="delivered", record="events", **worker):
+def verdict_of(*, settle_s, chaos=(), check="delivered", record="events", **worker):
     """A consumer needs about 4 s for what comes in the first second."""
     phases = [{"for": "1s", "rate": "100/s"}, {"for": f"{settle_s}s", "rate": "10/s"}]
     file = {
@@ -33,37 +33,35 @@ def summary_of(*, settle_s, chaos=(), check="delivered", record="events", **work
         "check": [check],
         "record": record,
     }
-    verdicts, metrics = found_without_final_reads(file)
-    return verdicts[check], metrics.get("lost_messages")
+    return found_without_final_reads(file).verdicts[check]
 
 
-@pytest.mark.parametrize(("settle_s", "valid", "lost"), [(1, "unknown", None), (6, True, 0)])
-def test_a_backlog_is_no_loss(settle_s, valid, lost):
-    verdict, counted = summary_of(settle_s=settle_s)
-    assert (verdict.valid, counted) == (valid, lost)
+@pytest.mark.parametrize(("settle_s", "valid"), [(1, "unknown"), (6, True)])
+def test_a_backlog_is_no_loss(settle_s, valid):
+    verdict = verdict_of(settle_s=settle_s)
+    assert verdict.valid == valid
     assert ("final.wait" in verdict.reason) == (valid == "unknown")
 
 
 def test_what_a_crash_took_is_lost():
     crash = {"at": "2s", "crash": {"nodes": "consumer"}, "for": "100ms", "max_affected": "all"}
-    verdict, counted = summary_of(settle_s=8, commit="before", chaos=[crash])
+    verdict = verdict_of(settle_s=8, commit="before", chaos=[crash])
     assert verdict.valid is False
-    assert counted > 0
 
 
-@pytest.mark.parametrize(("settle_s", "valid", "lost"), [(4, "unknown", None), (14, True, 0)])
-def test_what_waits_for_the_session_of_a_crashed_consumer_is_no_loss(settle_s, valid, lost):
+@pytest.mark.parametrize(("settle_s", "valid"), [(4, "unknown"), (14, True)])
+def test_what_waits_for_the_session_of_a_crashed_consumer_is_no_loss(settle_s, valid):
     """With Kafka's times that takes 10 s, in which no message has an effect."""
     restart = {"at": "500ms", "restart": {"nodes": "consumer"}, "max_affected": "all"}
-    verdict, counted = summary_of(settle_s=settle_s, chaos=[restart], work="1ms", group={})
-    assert (verdict.valid, counted) == (valid, lost)
+    verdict = verdict_of(settle_s=settle_s, chaos=[restart], work="1ms", group={})
+    assert verdict.valid == valid
 
 
 def test_what_waits_behind_copies_is_no_loss():
     """The consumer begins again after its last commit, and the inbox ignores all that it gets until the end."""
     restart = {"at": "9s", "restart": {"nodes": "consumer"}, "max_affected": "all"}
-    verdict, counted = summary_of(settle_s=10, chaos=[restart], work="100ms", commit_every="50s")
-    assert (verdict.valid, counted) == ("unknown", None)
+    verdict = verdict_of(settle_s=10, chaos=[restart], work="100ms", commit_every="50s")
+    assert verdict.valid == "unknown"
 
 
 def crash_of_the_consumer(at, lasts):
@@ -71,9 +69,9 @@ def crash_of_the_consumer(at, lasts):
 
 
 def test_the_sender_alone_is_judged_by_what_all_services_did():
-    assert summary_of(settle_s=1, check="delivered of shop")[0].valid == "unknown"
+    assert verdict_of(settle_s=1, check="delivered of shop").valid == "unknown"
     loses = {"commit": "before", "chaos": [crash_of_the_consumer("2s", "100ms")]}
-    assert summary_of(settle_s=8, check="delivered of shop", **loses)[0].valid is False
+    assert verdict_of(settle_s=8, check="delivered of shop", **loses).valid is False
 
 
 @pytest.mark.parametrize(
@@ -88,12 +86,12 @@ def test_the_sender_alone_is_judged_by_what_all_services_did():
 )
 @pytest.mark.sampled(every=2)
 def test_what_no_consumer_has_worked_through_is_no_loss(how):
-    verdict, counted = summary_of(settle_s=2, **how)
-    assert (verdict.valid, counted) == ("unknown", None)
+    verdict = verdict_of(settle_s=2, **how)
+    assert verdict.valid == "unknown"
 
 
 def judged(services, chaos, *, settle_s, rate="20/s", seed=1):
-    """The verdict and `lost_messages` after a second of messages."""
+    """The verdict after a second of messages."""
     file = {
         "name": "waiting",
         "services": {**services, "inbox": {"inbox": {}}},
@@ -103,8 +101,7 @@ def judged(services, chaos, *, settle_s, rate="20/s", seed=1):
         "chaos": [step | {"max_affected": "all"} for step in chaos],
         "check": ["delivered"],
     }
-    verdicts, metrics = found_without_final_reads(file)
-    return verdicts["delivered"].valid, metrics.get("lost_messages")
+    return found_without_final_reads(file).verdicts["delivered"].valid
 
 
 @pytest.mark.parametrize("front", [{}, {"shop": {"forwarder": {}}}], ids=["directly", "by a forwarder"])
@@ -124,8 +121,8 @@ def judged(services, chaos, *, settle_s, rate="20/s", seed=1):
 def test_what_a_queue_still_holds_is_no_loss(front, queue, down, valid):
     services = {**front, "queue": queue, "handler": {"handler": {"work": "100ms"}}}
     crash = {"at": "900ms", "crash": {"nodes": "handler"}, "for": down}
-    verdict, counted = judged(services, [crash], settle_s=6)
-    assert (verdict, counted if counted is None else counted > 0) == (valid, None if valid == "unknown" else not valid)
+    verdict = judged(services, [crash], settle_s=6)
+    assert verdict == valid
 
 
 class Audit(Service):
@@ -157,23 +154,22 @@ AUDIT = {"audit": {"use": f"{__file__}:Audit"}}
 def test_what_only_another_group_has_fetched_is_no_loss(fault):
     """The worker is slow, so it hands nothing to the inbox between the last heal and the end."""
     services = LOG | AUDIT | {"consumer": {"worker": {"work": "20s"}}}
-    assert judged(services, [{"at": "0s", "for": "3s", **fault}], settle_s=2) == ("unknown", None)
+    assert judged(services, [{"at": "0s", "for": "3s", **fault}], settle_s=2) == "unknown"
 
 
 @pytest.mark.parametrize("other", [AUDIT, {"more": {"worker": {"group": {"faster": 20}}}}], ids=["its own", "the same"])
 def test_a_loss_is_found_beside_a_second_service_in_any_group(other):
     worker = {"commit": "before", "work": "200ms", "group": {"faster": 20}}
     services = LOG | other | {"consumer": {"worker": worker}}
-    verdict, counted = judged(services, [crash_of_the_consumer("800ms", "100ms")], settle_s=7)
+    verdict = judged(services, [crash_of_the_consumer("800ms", "100ms")], settle_s=7)
     assert verdict is False
-    assert counted > 0
 
 
 ONE_PARTITION = LOG | {"log": {"broker": {"replicas": 1, "min_in_sync": 1, "partitions": 1}}}
 
 
-@pytest.mark.parametrize(("settle_s", "found"), [(5, ("unknown", None)), (20, (True, 0))])
-def test_what_an_evicted_member_has_skipped_and_its_successor_works_on_is_no_loss(settle_s, found):
+@pytest.mark.parametrize(("settle_s", "valid"), [(5, "unknown"), (20, True)])
+def test_what_an_evicted_member_has_skipped_and_its_successor_works_on_is_no_loss(settle_s, valid):
     """The first member can't commit, so it skips all records, and fetches from the end of the log."""
     worker = {"worker": {"commit": "before", "work": "8s", "at_once": 100, "group": {"faster": 10}}}
     chaos = [
@@ -182,16 +178,16 @@ def test_what_an_evicted_member_has_skipped_and_its_successor_works_on_is_no_los
         {"at": "600ms", "loss": {"nodes": "consumer", "peers": "keeper", "share": "100%"}, "for": "3s"},
     ]
     services = ONE_PARTITION | {"consumer": worker, "more": worker}
-    assert judged(services, chaos, settle_s=settle_s, rate="50/s") == found
+    assert judged(services, chaos, settle_s=settle_s, rate="50/s") == valid
 
 
-@pytest.mark.parametrize(("settle_s", "found"), [(3, ("unknown", None)), (15, (True, 0))])
-def test_a_late_answer_to_one_sender_hides_no_later_record_of_another(settle_s, found):
+@pytest.mark.parametrize(("settle_s", "valid"), [(3, "unknown"), (15, True)])
+def test_a_late_answer_to_one_sender_hides_no_later_record_of_another(settle_s, valid):
     """The consumer has fetched all but the last record when it restarts."""
     services = ONE_PARTITION | {"shop": {"nodes": 2, "sender": {"timeout": "3s"}}, "consumer": {"worker": {}}}
     late = {"nodes": "log", "peers": "shop1", "direction": "out", "time": "400ms"}
     chaos = [{"at": "600ms", "delay": late, "for": "400ms"}, {"at": "850ms", "restart": {"nodes": "consumer"}}]
-    assert judged(services, chaos, settle_s=settle_s, rate="8/s", seed=8) == found
+    assert judged(services, chaos, settle_s=settle_s, rate="8/s", seed=8) == valid
 
 
 def test_events_may_be_given_without_their_run():

@@ -1,7 +1,7 @@
 """Wrong clocks in a store where the last writer wins."""
 
 import pytest
-from support.histories.timelines import fault, info, metrics_of, ok
+from support.histories.timelines import fault, final_metrics_of, info, metrics_of, ok
 
 from splitbrain.actors.events.clocks import Stamped
 from splitbrain.actors.settings import MS
@@ -18,7 +18,7 @@ def test_a_write_is_lost_to_one_that_had_ended_before_it_began():
         ok(5_990, 20, "write", value=6),  # concurrent with the read
         ok(6_000, 50, result=1),
     ]
-    assert metrics_of(history)["writes_lost_to_older"] == 2
+    assert final_metrics_of(history)["writes_lost_to_older"] == 2
 
 
 def test_the_error_of_a_stamp_counts_in_either_direction_and_without_the_wait_for_the_disk():
@@ -32,13 +32,13 @@ def test_the_error_of_a_stamp_counts_in_either_direction_and_without_the_wait_fo
 @pytest.mark.parametrize(("write_ms", "read_ms", "lost"), [(1_000, 1_011, 1), (1_000, 1_010, 0), (999, 3_000, 0)])
 def test_a_lost_write_began_after_the_warm_up_and_ended_before_the_read(write_ms, read_ms, lost):
     history = [ok(100, 10, "write", value=1), ok(write_ms, 10, "write", value=2), ok(read_ms, 10, result=1)]
-    assert metrics_of(history)["writes_lost_to_older"] == lost
+    assert final_metrics_of(history)["writes_lost_to_older"] == lost
 
 
 @pytest.mark.parametrize("first", [ok(2_000, 1_000, "write", value=1), info(2_000, 10, "write", value=1)])
 def test_a_write_that_had_not_ended_before_another_began_is_not_older(first):
     history = [first, ok(3_000, 10, "write", value=2), ok(4_000, 10, result=1)]
-    assert metrics_of(history)["writes_lost_to_older"] == 0
+    assert final_metrics_of(history)["writes_lost_to_older"] == 0
 
 
 @pytest.mark.parametrize(("node", "error_ms"), [(0, 400), (1, 0)])

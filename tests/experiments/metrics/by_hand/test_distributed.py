@@ -1,7 +1,7 @@
 """Transactions over several services, and the events of orders."""
 
 import pytest
-from support.histories.timelines import fail, info, metrics_of, ok
+from support.histories.timelines import fail, final_metrics_of, info, metrics_of, ok
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.distributed import Decided, EventTaken, OrderKept, Promised, TakenBack
@@ -51,7 +51,7 @@ def test_the_last_read_pairs_orders_with_events():
     orders, events = (1, 2, 3, 4, 5), (4, 5, 5, 5, 6, 7)
     history = [ok(1_000 + order, 10, "add", value=order) for order in orders]
     history += [info(1_100, 10, "add", value=6), info(1_200, 10, "add", value=7)]
-    metrics = metrics_of([*history, ok(10_000, 10, result=(orders, events))], model="orders")
+    metrics = final_metrics_of([*history, ok(10_000, 10, result=(orders, events))], model="orders")
     assert metrics["events_lost"] == 3
     assert metrics["events_phantom"] == 2
     assert metrics["events_doubled"] == 1
@@ -111,4 +111,4 @@ def test_an_event_is_no_phantom_while_its_order_is_under_way(took_ms, phantoms):
         info(9_000, took_ms, "add", value=2),
         ok(10_000, 10, result=((1,), (1, 2))),
     ]
-    assert metrics_of(history, model="orders")["events_phantom"] == phantoms
+    assert final_metrics_of(history, model="orders")["events_phantom"] == phantoms

@@ -1,7 +1,7 @@
 """Replicated logs, and databases with standbys."""
 
 import pytest
-from support.histories.timelines import fault, metrics_of
+from support.histories.timelines import fault, final_metrics_of, metrics_of
 
 from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, LogRotten, MembersChanged
 from splitbrain.actors.events.standbys import Promoted
@@ -60,7 +60,7 @@ def test_a_promotion_loses_the_confirmed_writes_beyond_its_position():
         (6_000, 2, Committed(term=3, index=6)),
         (7_000, 0, Promoted(term=4, position=6, last_term=3)),  # loses nothing
     ]
-    metrics = metrics_of(events=events)
+    metrics = final_metrics_of(events=events)
     assert metrics["confirmed_lost"] == 4
     assert metrics["recovery_point_ms"] == 700
 
@@ -99,7 +99,7 @@ def test_what_a_deposed_primary_still_confirms_is_lost_once():
         (3_300, 0, Committed(term=1, index=5)),
         (3_400, 0, Committed(term=1, index=5)),
     ]
-    assert metrics_of(events=events)["confirmed_lost"] == 2
+    assert final_metrics_of(events=events)["confirmed_lost"] == 2
 
 
 def test_a_former_primary_with_a_longer_log_loses_the_writes_of_its_successor():
@@ -110,7 +110,7 @@ def test_a_former_primary_with_a_longer_log_loses_the_writes_of_its_successor():
         (3_500, 1, Committed(term=2, index=5)),
         (5_000, 0, Promoted(term=3, position=9, last_term=1)),
     ]
-    metrics = metrics_of(events=events)
+    metrics = final_metrics_of(events=events)
     assert metrics["confirmed_lost"] == 2
     assert metrics["recovery_point_ms"] == 3_500 - 2_000
 

@@ -1,6 +1,6 @@
 """The delivery of messages, and groups of consumers."""
 
-from support.histories.timelines import info, metrics_of, ok
+from support.histories.timelines import final_metrics_of, info, metrics_of, ok
 
 from splitbrain.actors.events.streams import Evicted, GroupsRestored, HighWatermark, Lagged, Missed, Rebalanced
 from splitbrain.actors.history import CallBegan
@@ -9,7 +9,7 @@ from splitbrain.actors.history import CallBegan
 def test_the_last_read_shows_the_effects_of_messages_warm_up_included():
     sends = [ok(500 * value, 10, "send", value=value) for value in (1, 2, 3, 4)]
     history = [*sends, info(2_500, 10, "send", value=5), ok(10_000, 10, result=(3, 4, 4, 4))]
-    metrics = metrics_of(history, model="messages")
+    metrics = final_metrics_of(history, model="messages")
     assert metrics["lost_messages"] == 2
     assert metrics["undelivered_messages"] == 2
     assert metrics["doubled_messages"] == 1

@@ -1,7 +1,7 @@
 """Carts, replication and failover between regions."""
 
 import pytest
-from support.histories.timelines import EU, every_100_ms, fault, metrics_of, ok
+from support.histories.timelines import EU, every_100_ms, fault, final_metrics_of, metrics_of, ok
 
 from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
 from splitbrain.actors.history import CallBegan
@@ -17,7 +17,7 @@ def test_the_last_read_of_a_cart_shows_lost_and_returned_items():
         ok(10_000, 10, result=((3,), (4,), (3, 5))),
         ok(10_100, 10, result=((),), key="another cart"),
     ]
-    metrics = metrics_of(history, model="carts")
+    metrics = final_metrics_of(history, model="carts")
     assert metrics["items_lost"] == 2
     assert metrics["items_returned"] == 1
     assert metrics["cart_versions_max"] == 3

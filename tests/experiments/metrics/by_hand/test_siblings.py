@@ -1,7 +1,7 @@
 """Anomalies of stores with siblings. The value of a write is its own, followed by those that it replaces."""
 
 import pytest
-from support.histories.timelines import fail, info, metrics_of, ok
+from support.histories.timelines import fail, final_metrics_of, info, metrics_of, ok
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.settings import MS
@@ -32,7 +32,7 @@ def test_gets_that_lack_a_value_are_stale_and_those_with_a_replaced_one_have_a_f
 )
 def test_the_last_get_shows_lost_replaced_and_deleted_values(shown, lost, replaced, deleted):
     history = [*PUTS, ok(2_500, 10, "delete", value=(None, "b")), ok(10_000, 10, "get", result=shown, server=0)]
-    metrics = metrics_of(history, events=[(0, 0, RoleChanged("leader", 1))], model="siblings")
+    metrics = final_metrics_of(history, events=[(0, 0, RoleChanged("leader", 1))], model="siblings")
     assert metrics["writes_lost"] == lost
     assert metrics["siblings_false"] == replaced
     assert metrics["resurrected"] == deleted

@@ -1,7 +1,7 @@
 """Stale reads and lost writes of registers and sets."""
 
 import pytest
-from support.histories.timelines import EU, US, fail, info, metrics_of, ok
+from support.histories.timelines import EU, US, fail, final_metrics_of, info, metrics_of, ok
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
@@ -81,20 +81,15 @@ def test_a_register_has_lost_the_writes_that_began_after_that_of_its_final_value
     assert metrics["writes_lost_is_bound"] == 1
 
 
-def test_without_final_reads_only_a_late_read_that_meets_no_lagging_copy_proves_a_loss():
-    def lost(read_ms, server):
-        history = [*WRITES, ok(read_ms, 10, result=1, server=server)]
-        return metrics_of(history, events=[LEADER], model="register")["writes_lost"]
-
-    assert lost(10_000, server=0) == 1
-    assert lost(10_000, server=1) is None
-    assert lost(2_001, server=0) is None
+def test_without_final_reads_not_even_a_late_read_at_the_leader_shows_a_loss():
+    history = [*WRITES, ok(10_000, 10, result=1, server=0)]
+    assert metrics_of(history, events=[LEADER], model="register")["writes_lost"] is None
 
 
 def test_the_losses_of_keys_add_up():
     other_key = [ok(2_000, 10, "write", key="k2", value=7), ok(10_100, 10, key="k2", result=None, server=0)]
     history = [*WRITES, ok(10_000, 10, result=None, server=0), *other_key]
-    assert metrics_of(history, events=[LEADER], model="register")["writes_lost"] == 2 + 1
+    assert final_metrics_of(history, events=[LEADER], model="register")["writes_lost"] == 2 + 1
 
 
 @pytest.mark.parametrize(("read_ms", "share"), [(2_005, 0), (2_006, 1)])

@@ -66,7 +66,7 @@ def test_only_writes_that_their_store_did_not_keep_are_lost():
             dropped.add(row.value)
 
     spied.before(Registers, "offer", on_offer)
-    document = stores([{"at": "0s", "clock_jump": {"nodes": "a1", "by": "50ms"}}, SLOW_DISK])
+    document = stores([{"at": "0s", "clock_jump": {"nodes": "a1", "by": "50ms"}}, SLOW_DISK], final={})
     for workload in document["workload"]:
         workload["register"] = {"clients": 3, "rate": "300/s", "keys": 1, "mix": {"read": "90%", "write": "10%"}}
     metrics = spied.run(document)

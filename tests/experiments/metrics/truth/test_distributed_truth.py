@@ -124,7 +124,7 @@ def test_the_lag_of_events_is_that_of_their_rows_after_the_warm_up():
 )
 def test_wrong_events_are_those_that_the_rows_show_in_the_end(publish, chaos, wrong):
     spied = Spied()
-    metrics = spied.run(shops(publish, chaos=chaos, knows_copies=False, warm_up="300ms"))
+    metrics = spied.run(shops(publish, chaos=chaos, knows_copies=False, warm_up="300ms", final={}))
     orders = {order for name in "ab" for one in spied.actors(name).values() for _, (_, order) in one.under(ORDER)}
     inboxes = [one for name in "ab" for one in spied.actors(f"in-{name}").values()]
     events = Counter(order for one in inboxes for _, order in one.under(TAKEN))
@@ -135,12 +135,12 @@ def test_wrong_events_are_those_that_the_rows_show_in_the_end(publish, chaos, wr
 
 def test_there_is_no_longest_lag_while_an_event_is_overdue():
     spied = Spied()
-    metrics = spied.run(shops("after", chaos=CUT))
+    metrics = spied.run(shops("after", chaos=CUT, final={}))
     assert metrics["event_lag_max_ms"] is None
     assert f"the events of {metrics['events_lost']} of" in spied.reasons["event_lag_max_ms"]
 
 
 def test_the_events_of_another_outbox_are_no_phantoms():
     spied = Spied()
-    assert spied.run(shops("log", inboxes="aa"))["events_phantom"] is None
+    assert spied.run(shops("log", inboxes="aa", final={}))["events_phantom"] is None
     assert "a and b" in spied.reasons["events_phantom"]

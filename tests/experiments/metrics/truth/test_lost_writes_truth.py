@@ -63,7 +63,8 @@ def test_raft_loses_nothing_and_only_final_reads_of_sets_prove_it(workload, fina
     }
     document = {"cluster": {"nodes": 3}, "system": "raft", "workload": load, "duration": "1s", "final": final}
     metrics = Spied().run(document)
-    assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == (0, (workload, final) != ("set", {}))
+    expected = (None, None) if final is None else (0, workload == "register")
+    assert (metrics["writes_lost"], metrics["writes_lost_is_bound"]) == expected
 
 
 @pytest.mark.costly

@@ -98,7 +98,7 @@ def test_a_run_without_offsets_has_no_lag():
 def test_lost_and_doubled_messages_are_those_of_the_inbox_also_from_the_warm_up(monkeypatch, commit):
     inboxes = servers(monkeypatch, Inbox)
     chaos = "[{at: 400ms, pause: {nodes: consumer}, for: 150ms}, {at: 600ms, crash: {nodes: consumer}, for: 100ms}]"
-    found = measured(file_of(f"work: 10ms, commit: {commit}", settle="1500ms"), chaos=chaos)
+    found = measured(file_of(f"work: 10ms, commit: {commit}", settle="1500ms"), chaos=chaos, final={})
     (inbox,) = inboxes.values()
     effects = Counter(value for _, value in inbox.under(TAKEN))
     lost = sum(one.function == "send" and one.outcome == "ok" and not effects[one.value] for one in found.run.history)
@@ -121,7 +121,7 @@ def test_the_slowest_delivery_is_the_longest_way_to_the_inbox_after_the_warm_up(
 
 
 def test_a_backlog_is_no_loss_and_the_metric_says_so():
-    found = measured(file_of("work: 40ms"), duration="1500ms")
+    found = measured(file_of("work: 400ms"), duration="1500ms", final={})
     assert (found.metrics["lost_messages"], found.metrics["undelivered_messages"] > 0) == (None, True)
     assert "still at work" in found.reasons["lost_messages"]
 

@@ -92,7 +92,7 @@ def test_the_fates_of_items_are_those_in_the_stores_carts_also_from_the_warm_up(
     after(monkeypatch, Carts, "on_remove", lambda was, _, *item: (tried.add(item), was and removed.add(item)))
     after(monkeypatch, Carts, "on_read", lambda carts, store, key: reads.append((now_ms(store), key, carts)))
     text = (STORE % (2, conflicts)).replace("settle: 600ms", "settle: 1500ms")
-    metrics = measured(text, duration="3s", warm_up="1s").metrics
+    metrics = measured(text, duration="3s", warm_up="1s", final={}).metrics
     final = {key: stores[0].carts(key) for key in ("k1", "k2", "k3")}
     there = {(key, item) for key, carts in final.items() for _, cart in carts for item in cart}
     truth = len(added.keys() - tried - there), len(removed & there), max(map(len, final.values()))
@@ -105,7 +105,7 @@ def test_the_fates_of_items_are_those_in_the_stores_carts_also_from_the_warm_up(
             if one == key
         )
         for at_ms, key, carts in reads
-        if at_ms >= 1000
+        if 1000 <= at_ms < 4000  # the final reads come later
     ]
     assert metrics["stale_carts_share"] == pytest.approx(sum(stale) / len(stale), abs=0.011)
 

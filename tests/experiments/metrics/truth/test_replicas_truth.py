@@ -184,7 +184,7 @@ def test_lost_writes_are_those_that_no_replica_has_and_no_write_replaced():
     spied = Spied()
     workload = {"keys": 2, "settle": "1200ms", "mix": {"get": "20%", "put": "75%", "delete": "5%"}}
     settings = {"conflicts": "lww", "quorum": "strict", "anti_entropy": "none"}
-    metrics = spied.run(stores(settings, [], workload=workload, duration="1500ms", warm_up="100ms"))
+    metrics = spied.run(stores(settings, [], workload=workload, duration="1500ms", warm_up="100ms", final={}))
     kept = {
         one.value
         for actor in spied.actors("a").values()
@@ -212,7 +212,9 @@ class SameValue(Siblings, frozen=True):
 def test_puts_of_equal_values_give_no_counts_and_say_why():
     spied = Spied()
     workload = {"use": f"{__file__}:SameValue", "rate": "100/s", "keys": 2}
-    metrics = spied.run({"cluster": {"nodes": 3}, "system": "dynamo", "workload": workload, "duration": "200ms"})
+    metrics = spied.run(
+        {"cluster": {"nodes": 3}, "system": "dynamo", "workload": workload, "duration": "200ms", "final": {}}
+    )
     for name in ("writes_lost", "siblings_false", "resurrected", "false_conflicts", "stale_reads_share"):
         assert metrics[name] is None
         assert "unique values" in spied.reasons[name]

@@ -64,7 +64,7 @@ class Writes:
 )
 def test_lags_and_losses_are_those_of_the_servers_logs(monkeypatch, standbys, confirm, chaos):
     writes = Writes(monkeypatch)
-    metrics = measured(FILE % (standbys, confirm), chaos=chaos).metrics
+    metrics = measured(FILE % (standbys, confirm), chaos=chaos, final={}).metrics
     lags = writes.lags_ms()
     assert bool(writes.lost) == (confirm == "none")
     for label in ("", "[service=db]"):
@@ -76,7 +76,7 @@ def test_lags_and_losses_are_those_of_the_servers_logs(monkeypatch, standbys, co
 
 def test_a_former_primary_that_returns_with_a_longer_log_loses_its_successors_writes(monkeypatch):
     writes = Writes(monkeypatch)
-    metrics = measured(FILE % (1, "none"), chaos=RETURNS).metrics
+    metrics = measured(FILE % (1, "none"), chaos=RETURNS, final={}).metrics
     assert len(writes.spans_ms) == 2
     assert metrics["confirmed_lost"] == len(writes.lost)
 
