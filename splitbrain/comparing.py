@@ -25,6 +25,7 @@ from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.views.notebook.design_frame import design_frame, require_pandas
+from splitbrain.filtered_runs import FilteredRuns
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
@@ -158,12 +159,17 @@ def compare(
             result's `gate`.
 
     Raises:
-        BadRequest: there are fewer than two designs, or an argument is wrong.
+        BadRequest: there are fewer than two designs, an argument is wrong, or filters on results chose a gate's runs.
         StoreError: a name is not in the store, or a run is damaged or can't be read.
     """
     metrics = [metrics] if isinstance(metrics, str) else list(metrics)
     if fail_on is not None and fail_on not in FAIL_ON:
         raise BadRequest(f"fail_on={fail_on!r}: write one of {', '.join(map(repr, FAIL_ON))}")
+    if fail_on and any(selection.depends_on_results for selection in _filtered_among(runs)):
+        raise BadRequest(
+            "a filter on results changed which runs `load_runs` selected, and a gate needs them all; "
+            "filter only by names, variants and settings, or leave out fail_on"
+        )
     with UserImports():
         found, lost = _select(runs, Path(store), group_by=group_by, baseline=baseline)
         verify_ended_runs(run for side in found for run in side.runs)
@@ -183,12 +189,34 @@ def frame_of(runs: Runs, *, metrics: Sequence[str], baseline: str | None) -> pan
 
 
 def _select(runs: Sequence[object], store: Path, *, group_by: str | None, baseline: str | None) -> named.Selected:
+    filtered = _filtered_among(runs)
+    dropped = {folder for selection in filtered for folder in selection.dropped}
     if len(runs) == 1 and isinstance(runs[0], Runs) and not runs[0].group and group_by is None:
         stored = [run.stored for run in runs[0].runs]
         designs = named.sides_of_runs(store, stored, baseline=baseline)
-        designs = with_filtered_out(stored[0].path.parent, designs, stored)  # `store` is only for names
+        dropped -= {run.path.name for design in designs for run in design.runs}  # the baseline may be one of them
+        designs = with_filtered_out(stored[0].path.parent, designs, stored, in_scope=dropped)  # `store` is for names
         return named.Selected(designs, lost_runs(stored))
-    return named.select_sides(store, [_side(side) for side in runs], group_by=group_by, baseline=baseline)
+
+    found, lost = named.select_sides(store, list(map(_whole_side, runs)), group_by=group_by, baseline=baseline)
+    kept = [run.stored for selection in filtered for run in selection]
+    for of_filters in dict.fromkeys(selection.store for selection in filtered):
+        found = with_filtered_out(of_filters, found, kept, in_scope=dropped)
+    return named.Selected(found, lost)
+
+
+def _filtered_among(given: Sequence[object]) -> list[FilteredRuns]:
+    lists = [side.runs if isinstance(side, Runs) else side for side in given]
+    return [runs for runs in lists if isinstance(runs, FilteredRuns)]
+
+
+def _whole_side(given: object) -> sides.Runs | str:
+    """The side with the runs that filters on results left out of it."""
+    side = _side(given)
+    dropped = [run for selection in _filtered_among([given]) for run in selection.dropped_runs()]
+    if isinstance(side, str) or not dropped:
+        return side
+    return sides.Runs(side.name, sorted([*side.runs, *dropped], key=lambda run: run.origin.created_ns))
 
 
 def _side(given: object) -> sides.Runs | str:

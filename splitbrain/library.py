@@ -266,6 +266,7 @@ def load_runs(
     """
     from splitbrain.experiments.results.opening import select_runs
     from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
+    from splitbrain.filtered_runs import FilteredRuns
 
     given = [*_as_list(name), *_as_list(names)]
     if name is not None and not given:
@@ -287,7 +288,8 @@ def load_runs(
     with UserImports():
         found = [select_runs(Path(store), filters, text) for text in given] or [select_runs(Path(store), filters)]
     runs = [Run(stored) for of_name in found for stored in of_name]
-    return _selection([Runs(runs, "", all(run.ok for run in runs), ())])
+    selection = _selection([Runs(runs, "", all(run.ok for run in runs), ())])
+    return selection._replace(runs=FilteredRuns(selection.runs, Path(store), given, filters))
 
 
 def _as_list(names: object) -> list[str]:

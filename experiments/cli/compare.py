@@ -19,13 +19,14 @@ from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer.gate import FAIL_ON, gate_of
 from splitbrain.experiments.compare.answer.more_seeds import Options
+from splitbrain.experiments.compare.sides.filtered_out import refuse_dropped
 from splitbrain.experiments.compare.sides.named import is_baseline_chosen, select_sides
 from splitbrain.experiments.compare.sides.pairing import NewestRuns
 from splitbrain.experiments.pipeline.comparisons import markdown, print_comparison
 from splitbrain.experiments.pipeline.designs import shown_table
 from splitbrain.experiments.pipeline.documents import document_of
 from splitbrain.experiments.results.store import StoreError
-from splitbrain.experiments.results.store.filters import NO_FILTER
+from splitbrain.experiments.results.store.filters import NO_FILTER, without_results
 from splitbrain.experiments.results.store.index import entries
 from splitbrain.experiments.results.store.verified import verify_ended_runs
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -106,13 +107,16 @@ def compare(
     splitbrain compare --group-by variant
     """
     guard_output(junit_file, "junit")
-    filters = filter_in(shown)
-    is_bare = not names and filters == NO_FILTER
-    if fail_on and not names and not is_bare:
+    given_filters = filter_in(shown)
+    if fail_on and not names and given_filters != NO_FILTER:
         _refuse_unreadable_runs(store)
+    filters = without_results(store, given_filters) if fail_on else given_filters  # results never choose a gate's runs
+    is_bare = not names and filters == NO_FILTER
     sides, lost = select_sides(
         store, [last_group(store)] if is_bare else names, filters, group_by=group_by, baseline=baseline
     )
+    if filters != given_filters:
+        refuse_dropped(store, sides, given_filters)
     if len(sides) == 1 and filters != NO_FILTER:
         group = sides[0].runs[-1].origin.group
         others = sides[0].runs.filtered_out if isinstance(sides[0].runs, NewestRuns) else 0

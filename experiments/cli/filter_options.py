@@ -23,7 +23,7 @@ _OPTIONS = (
         help="Only runs with this tag; if repeated, with all of them. For any of them: "
         "--where \"list_has_any(tags, ['ship', 'main'])\".",
     ),
-    click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not."),
+    click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only all others."),
     click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25."),
     click.option(
         "--where",

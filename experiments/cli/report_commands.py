@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from splitbrain.experiments.compare.sides.tagged import has_tag
-from splitbrain.experiments.results.opening import find_runs, select_runs
+from splitbrain.experiments.results.opening import find_runs
 from splitbrain.experiments.results.store import StoredRun, StoreError
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, compared_entries
 from splitbrain.experiments.results.store.lost import lacks_others
 from splitbrain.experiments.results.store.naming import steps_back
 from splitbrain.experiments.views.terminal.group_view import store_option_of
@@ -39,17 +39,12 @@ def compare_command(
 ) -> dict[str, str]:
     """The command for the page of `select_sides`, under its title. Filters become a list of the runs that match now."""
     words = ["compare"]
-    if filters == NO_FILTER:
+    if filters == NO_FILTER or len(names) > 1:
         words += [pinned(store, name) for name in names]
-    else:
-        filters = filters._replace(by_design=True)
-        by_name = [select_runs(store, filters, name) for name in names] or [select_runs(store, filters)]
-        ids = dict.fromkeys(f"'{run.origin.run}'" for runs in by_name for run in runs)
-        if len(names) > 1:  # beside filters, an experiment's name means all its groups
-            words += [
-                name if name == runs[0].plan.experiment else pinned(store, name)
-                for name, runs in zip(names, by_name, strict=True)
-            ]
+    if filters != NO_FILTER:
+        ids = dict.fromkeys(
+            f"'{entry.run}'" for of_name in compared_entries(store, filters, names) for entry in of_name
+        )
         words += ["--where", f"run IN ({', '.join(ids)})"]
     if baseline is not None:
         words += ["--baseline", _pinned_baseline(store, baseline)]

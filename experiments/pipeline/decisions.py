@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 from splitbrain.experiments.compare.answer.fabrics import compared_fabrics
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs.table import short_names_of
-from splitbrain.experiments.compare.sides.pairing import Runs, sides_by
+from splitbrain.experiments.compare.sides.pairing import Runs, shared_runs, sides_by
 from splitbrain.experiments.compare.sides.titles import Names, name_sides
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.plan import matrix_label
@@ -40,9 +40,10 @@ def decision_of_group(runs: Sequence[StoredRun], budgets: Budgets) -> Decision |
 def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision | None:
     """The decision between the sides, unless they are one design on two fabrics.
 
-    There is none if a run of theirs is lost or filtered out, since that may be the worst.
+    There is none if a run of theirs is lost or filtered out, since that may be the worst, or if two share a run.
     """
-    if comparison.lost or any(side.filtered_out for side in comparison.sides) or compared_fabrics(comparison):
+    lacks_runs = comparison.lost or any(side.filtered_out for side in comparison.sides)
+    if lacks_runs or shared_runs(comparison.sides) or compared_fabrics(comparison):
         return None
     assert comparison.names is not None  # only the parts of a comparison have none
     return _decision([comparison.runs[side.letter] for side in comparison.sides], comparison.names, budgets)

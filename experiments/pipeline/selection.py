@@ -4,7 +4,7 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from pathlib import Path
 
 from splitbrain.experiments.define.selection import selected
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, select_entries
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, compared_entries
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.whole_designs import design_in_group
 from splitbrain.experiments.text.plurals import counted
@@ -13,11 +13,11 @@ from splitbrain.experiments.text.plurals import counted
 def selection_text(store: Path, names: Sequence[str], filters: RunFilter) -> str:
     """`Filter: availability > 80%. It leaves out 3 of 6 designs.`; empty without filters.
 
-    It counts the designs of the names, or else those of the whole store. Raises as `select_entries`.
+    It counts the designs of the names, or else those of the whole store. Raises as `compared_entries`.
     """
     if not (phrases := list(_phrases(filters))):
         return ""
-    matching = {entry.folder for entry in _entries(store, names, filters._replace(by_design=True))}
+    matching = {entry.folder for entry in _entries(store, names, filters)}
     return selection_words(phrases, _entries(store, names, NO_FILTER), matching, is_of_store=not names)
 
 
@@ -52,9 +52,7 @@ def _phrases(filters: RunFilter) -> Iterator[str]:
 
 
 def _entries(store: Path, names: Sequence[str], filters: RunFilter) -> list[Entry]:
-    if not names:
-        return select_entries(store, filters)
-    return [entry for name in names for entry in select_entries(store, filters, name)]
+    return [entry for of_name in compared_entries(store, filters, names) for entry in of_name]
 
 
 def _folders_by_design(entries: Sequence[Entry]) -> list[set[str]]:

@@ -82,8 +82,9 @@ def test_a_group_that_lacks_runs_is_not_judged_as_a_whole(file, tmp_path, remove
     sized = splitbrain("size", file, store=store)
     assert (sized.code, lacks in sized.out) == (int(not is_whole), not is_whole)
     first = by_place[0].origin.run
+    splitbrain("run", file, "--variant", "a", "--repeat", 1, "--quiet", store=store)  # the baseline
     compared = splitbrain(
-        "compare", first, "@last-group", "--fail-on", "worse", "--metric", "availability", store=store
+        "compare", "@last", "@last-group~1", "--fail-on", "worse", "--metric", "availability", store=store
     )
     assert ("gate failed: runs are missing" in compared.out, lacks in compared.out) == (not is_whole, not is_whole)
     assert compared.code == 1  # a single seed fails the gate too

@@ -73,11 +73,33 @@ def test_each_form_of_a_limit_selects_the_same_runs(store, term):
         (f"{P99} > 20", set()),
         (f"{P99} = 10", {ALL_ANSWERED, FEW_FAILED, MANY_FAILED}),
         (f"{P99}[answered=true] < 20ms", {ALL_ANSWERED, FEW_FAILED, MANY_FAILED}),
-        (f"{P99} < failed", {MANY_FAILED}),
+        (f"{P99} > failed", {ALL_ANSWERED, FEW_FAILED}),
     ],
 )
 def test_only_an_upper_limit_counts_all_requests(store, condition, seeds):
     assert matching(store, condition) == seeds
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        f"NOT {P99} > 20ms",
+        f"NOT (seed > 9 OR 20 < {P99})",
+        "-p99>20ms",
+        f"({P99} >= 20) IS FALSE",
+        f"NOT NOT {P99} < 20",
+        f"{P99} NOT BETWEEN 20 AND 1e29 * 100",
+        f"round({P99}) < 20",
+        f"NOT greatest({P99}, 1)::INT > 20",
+        f"run IN (SELECT run FROM runs WHERE {P99} < 20)",
+    ],
+)
+def test_neither_a_negation_nor_a_function_hides_the_failed_requests(store, condition):
+    assert matching(store, condition) - {UNMEASURED} == {ALL_ANSWERED}  # a minus selects unknown results too
+
+
+def test_a_negated_limit_on_the_answers_ignores_failed_requests(store):
+    assert matching(store, f"NOT {P99}[answered=true] > 20ms") == {ALL_ANSWERED, FEW_FAILED, MANY_FAILED}
 
 
 @pytest.mark.costly

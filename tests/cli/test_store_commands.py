@@ -47,7 +47,7 @@ class TestList:
             (["--state", "cut off"], [6]),
             (["--state", "failed"], [5]),
             (["--ok"], [4, 3, 2, 0]),
-            (["--not-ok"], [5, 1]),
+            (["--not-ok"], [6, 5, 1]),
             (["--since", "2023-11-01"], [6, 5, 4, 3, 2, 1, 0]),
             (["--since", "1h"], []),
             (["--where", "latency_p99_ms < 20 AND experiment = 'alpha'"], [1]),

@@ -203,15 +203,22 @@ def test_real_runs_are_selected_as_they_were_judged_and_the_table_counts_those_k
     [
         ("availability >= 90%", {1: [1, 2, 3]}),
         ("availability >= 0.9", {1: [1, 2, 3]}),
+        ("NOT availability < 90%", {1: [1, 2, 3]}),
+        ("NOT round(availability, 2) < 0.9", {1: [1, 2, 3]}),
+        ("-linearizable=failed", {1: [1, 2, 3]}),
+        ("ok", {1: [1, 2, 3]}),
         ("NOT runs.availability >= 0.9", {5: [1, 2, 3]}),
+        ("availability < 90%", {5: [1, 2, 3]}),
+        ("linearizable=failed", {5: [1, 2, 3]}),
+        ("NOT ok", {5: [1, 2, 3]}),
         ("p99 <= 100ms", {1: [1, 2, 3]}),
         ("linearizable is valid", {1: [1, 2, 3]}),
         ("availability >= 90% AND seed < 3", {1: [1, 2]}),
         ("availability >= 90% OR cluster.fsync = 5 ms", {1: [1, 2, 3], 5: [1, 2, 3]}),
     ],
 )
-def test_a_comparison_keeps_a_whole_design_if_most_of_its_seeds_meet_a_limit(tmp_path, condition, seeds_by_fsync):
-    percents = {(1, 1): 80, (1, 2): 95, (1, 3): 92, (5, 1): 91, (5, 2): 86, (5, 3): 85}
+def test_a_comparison_keeps_a_whole_design_if_its_worst_seed_meets_the_condition(tmp_path, condition, seeds_by_fsync):
+    percents = {(1, 1): 90, (1, 2): 95, (1, 3): 92, (5, 1): 91, (5, 2): 96, (5, 3): 85}
     for number, ((fsync_ms, seed), percent) in enumerate(percents.items()):
         make_run(
             tmp_path,
@@ -222,6 +229,7 @@ def test_a_comparison_keeps_a_whole_design_if_most_of_its_seeds_meet_a_limit(tmp
             cluster=replace(PLAIN.cluster, fsync_ns=fsync_ms * 1_000_000),
             metrics={"availability": percent / 100, "latency_p99_ms": 1000.0 - 10 * percent},
             verdicts={"linearizable": Verdict(valid=percent >= 90, checked=1)},
+            ok=percent >= 90,
         )
     sides, _ = select_sides(tmp_path, [], RunFilter(where=condition))
     found = {runs[0].plan.cluster.fsync_ns // 1_000_000: [run.plan.seed for run in runs] for _, runs in sides}
@@ -245,6 +253,14 @@ def test_a_design_must_meet_a_limit_in_each_scenario_that_it_applies_to(tmp_path
         sides, _ = select_sides(tmp_path, [], RunFilter(where=condition))
         assert [(len(side.runs), side.runs.filtered_out) for side in sides] == counts
     assert len(matching(tmp_path, "under crash: availability < 99%")) == 1
+
+
+@pytest.mark.parametrize(("under_crash", "is_kept"), [({}, True), ({"downtime_ms": 5, "downtime_is_bound": 1}, False)])
+def test_a_scenario_with_an_unknown_result_is_a_miss_unless_it_lacks_the_metric(tmp_path, under_crash, is_kept):
+    make_run(tmp_path, 0, seed=1, matrix={"scenario": "pause"}, metrics={"downtime_ms": 5})
+    make_run(tmp_path, 1, seed=1, matrix={"scenario": "crash"}, metrics=under_crash)
+    kept = list(filtered(tmp_path, entries(tmp_path), RunFilter(where="downtime_ms < 1s", by_design=True)))
+    assert len(kept) == (2 if is_kept else 0)
 
 
 def test_a_lower_bound_meets_no_upper_limit(tmp_path):

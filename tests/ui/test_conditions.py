@@ -191,8 +191,8 @@ def test_the_end_of_a_path_that_means_another_setting_in_other_runs_is_refused(c
 
 
 def test_compare_all_keeps_whole_designs_as_compare_does(client_of, swept_once):
-    lowest = min(entry.metrics["latency_p50_ms"] for entry in entries(swept_once))
-    condition = f"latency_p50_ms > {lowest + 1e-6:.6f}"  # it fails in one seed of one design
+    highest = max(entry.metrics["latency_p50_ms"] for entry in entries(swept_once))
+    condition = f"latency_p50_ms[answered=true] < {highest - 1e-6:.6f}ms"  # it fails in one seed of one design
     sides = splitbrain("compare", "--where", condition, "--json", store=swept_once).document["sides"]
     page = client_of(swept_once).get("/compare", query_string={"q": condition}).text
     assert len(sides) == 3

@@ -10,6 +10,8 @@ from splitbrain.experiments.compare.answer.main_findings import worth_a_clause
 from splitbrain.experiments.compare.answer.more_seeds import Options, advised_seeds, command_for_more_seeds
 from splitbrain.experiments.compare.answer.outcome import SideVerdict, verdicts_of
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
+from splitbrain.experiments.compare.sides.pairing import shared_runs
+from splitbrain.experiments.results.store.naming import some
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.lists import listed
 
@@ -49,8 +51,13 @@ def gate_of(comparison: Comparison, fail_on: str, options: Options | None = None
         fail_on: one of FAIL_ON. "undecided" judges as "worse" does, and is ok only with a pass.
         options: the user's other options, which the command for more seeds repeats.
 
-    Raises: BadRequest if the baseline has several designs that the other sides don't share.
+    Raises: BadRequest if two sides share a run, or the baseline has several designs that the others don't match.
     """
+    if shared := shared_runs(comparison.sides):
+        raise BadRequest(
+            f"two sides have runs in common ({some(shared)}), and a gate can't judge a run against itself; "
+            "run the candidate, and name it apart from the baseline"
+        )
     if baseline := comparison.split_baseline:
         raise BadRequest(
             f"the baseline {baseline} has several designs that the other runs don't match, and a gate needs one; "

@@ -93,9 +93,12 @@ def with_designs_apart(sides: Sequence[Runs]) -> list[list[Runs]]:
         if len(designs) == 1:
             replacements.append([given])
         else:
-            first, *others = designs
-            with_reasons = NewestRuns(first, side.left_out)
-            replacements.append([Runs(_name_of(runs[0]), runs) for runs in (with_reasons, *others)])
+            apart: list[Runs] = []
+            for runs in designs:
+                filtered_out = given.runs.filtered_out_of(runs) if isinstance(given.runs, NewestRuns) else 0
+                reasons = () if apart else side.left_out
+                apart.append(Runs(_name_of(runs[0]), NewestRuns(runs, reasons, filtered_out=filtered_out)))
+            replacements.append(apart)
     return replacements
 
 

@@ -9,7 +9,7 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.sides.filtered_out import folders_in_scope, with_filtered_out
+from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.compare.sides.pairing import NewestRuns, Runs, by_design, by_point, grouped
 from splitbrain.experiments.compare.sides.parameters import parameters
 from splitbrain.experiments.compare.sides.split import split_runs, with_partners, with_settings_as_axes
@@ -18,9 +18,10 @@ from splitbrain.experiments.compare.sides.titles import name_sides
 from splitbrain.experiments.define.plan import point_name
 from splitbrain.experiments.define.plan.scenarios import design_of
 from splitbrain.experiments.define.spec.problem import dotted_path
-from splitbrain.experiments.results.opening import find_runs, select_runs
+from splitbrain.experiments.results.opening import find_runs, open_run
 from splitbrain.experiments.results.store import StoredRun, StoreError
-from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter
+from splitbrain.experiments.results.store.filters import NO_FILTER, RunFilter, compared_entries, without_results
+from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.lost import lost_runs
 from splitbrain.experiments.results.store.naming import name_of_previous
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -54,18 +55,38 @@ def select_sides(
     if filters == NO_FILTER:
         sides = sides_named(store, names, group_by=group_by, baseline=baseline)
         return Selected(sides, lost_among(store, names, sides))
+    written_names = [name for name in names if isinstance(name, str)]
+    assert len(written_names) == len(names), "filters select runs of the store, by their names"
+    return _filtered_sides(store, written_names, filters, group_by=group_by, baseline=baseline)
 
-    filters = filters._replace(by_design=True)
-    filtered = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
-    runs = _runs_in(filtered) if names else select_runs(store, filters)
-    if group_by is not None:
-        sides = _grouped_by_setting(store, runs, dotted_path(group_by), baseline)
-    elif len(filtered) > 1:
-        sides = sides_named(store, filtered, group_by=None, baseline=baseline)
-    else:
+
+def _filtered_sides(
+    store: Path, names: Sequence[str], filters: RunFilter, *, group_by: str | None, baseline: str | None
+) -> Selected:
+    runs = [run for of_name in compared_entries(store, filters, names) for run in _opened(store, of_name)]
+    scope = compared_entries(store, without_results(store, filters), names)
+    in_scope = {entry.folder for of_name in scope for entry in of_name}
+    if group_by is None and len(names) <= 1:
         sides = sides_of_runs(store, runs, baseline=baseline)
-    in_scope = folders_in_scope(store, filters, [name for name in names if isinstance(name, str)])
-    return Selected(with_filtered_out(store, sides, runs, in_scope=in_scope), lost_runs(runs))
+        in_scope -= {run.path.name for run in _runs_in(sides)}  # the baseline may be a run that does not match
+        return Selected(with_filtered_out(store, sides, runs, in_scope=in_scope), lost_runs(runs))
+
+    # These sides may hold several designs. They are found before results count, so each knows all that it loses.
+    named = [Runs(name, _opened(store, of_name)) for name, of_name in zip(names or [""], scope, strict=True)]
+    if group_by is None:
+        whole = sides_named(store, named, group_by=None, baseline=baseline)
+    else:
+        whole = _grouped_by_setting(store, _runs_in(named), dotted_path(group_by), baseline)
+    sides = with_filtered_out(store, whole, runs, in_scope=in_scope & {run.path.name for run in _runs_in(whole)})
+    required = whole if group_by is None else whole[:1] if baseline else []
+    for side in required:
+        if not _has_side(sides, side.name):
+            raise BadRequest(f"none of the runs of {side.name} matches the filters")
+    return Selected(sides, lost_runs(list({run.path: run for run in (*runs, *_runs_in(whole))}.values())))
+
+
+def _opened(store: Path, listed: Sequence[Entry]) -> list[StoredRun]:
+    return [open_run(store / entry.folder) for entry in listed]
 
 
 def is_baseline_chosen(

@@ -6,6 +6,7 @@ compared, and their description (`Side`), which is all that views need. `match` 
 A run's *coordinates* are its experiment, variant and fabric, and its value on each axis of the matrix.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import product
 from string import ascii_lowercase
@@ -65,10 +66,22 @@ class NewestRuns(list[StoredRun]):
     The list carries the reasons and the count of `Side`, since programs unpack `Runs` as a pair, so it can't grow.
     """
 
-    def __init__(self, runs: Iterable[StoredRun], left_out: Iterable[str], *, filtered_out: int = 0) -> None:
+    def __init__(
+        self,
+        runs: Iterable[StoredRun],
+        left_out: Iterable[str],
+        *,
+        filtered_out: int = 0,
+        beside: Mapping[str, int] | None = None,
+    ) -> None:
         super().__init__(runs)
         self.left_out = tuple(left_out)
         self.filtered_out = filtered_out
+        self._beside = beside or {}  # by the folder of each run, how many of those were of its design
+
+    def filtered_out_of(self, design: Sequence[StoredRun]) -> int:
+        """The part of `filtered_out` that one of its designs lost."""
+        return max(self._beside.get(run.path.name, 0) for run in design)
 
 
 class ComparableSide(NamedTuple):
@@ -103,6 +116,12 @@ def narrowed(side: Side, runs: Sequence[StoredRun]) -> Side:
         runs=tuple(run.origin.run for run in runs),
         seeds=tuple(run.plan.seed for run in runs),
     )
+
+
+def shared_runs(sides: Iterable[Side]) -> list[str]:
+    """The ids of the runs that more than one side has."""
+    counts = Counter(run for side in sides for run in set(side.runs))
+    return sorted(run for run, count in counts.items() if count > 1)
 
 
 def refuse_unfinished(runs: Sequence[StoredRun], name: str | None = None) -> None:

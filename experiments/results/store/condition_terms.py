@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import dropwhile
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -13,6 +14,7 @@ _TOKEN = re.compile(
 )
 OPENING, CLOSING = ("(", "[", "{"), (")", "]", "}")
 STARTS_OF_QUERIES = ("select", "from", "with")
+NEGATING_TESTS = (["is", "not", "true"], ["is", "false"])
 MAX_NESTING = 50  # deeper parentheses are one term, and so only SQL
 SHORT_METRICS = {
     "p50": "latency_p50_ms",
@@ -29,11 +31,27 @@ class Term(NamedTuple):
     start: int
     end: int
     text: str
+    is_negated: bool  # an odd number of NOT, IS NOT TRUE and IS FALSE apply to it
 
 
 def terms_of(condition: str) -> list[Term]:
     """The terms, from left to right. A subquery is a part of one term."""
-    return list(_terms(tokens_of(condition), nesting=0))
+    return list(_terms(tokens_of(condition), nesting=0, is_negated=False))
+
+
+def requirements_of(condition: str, nesting: int = 0) -> list[str]:
+    """The parts that a run must all meet: what the outermost ANDs join, or else the whole condition."""
+    tokens = tokens_of(condition)
+    if any(depth == 0 and token[0].lower() == "or" for token, depth in _with_depths(tokens)):
+        return [_text_of(tokens)]
+    requirements = []
+    for operand in filter(None, _operands(tokens)):
+        inner, rest = _in_parentheses(operand)
+        if inner and not rest and nesting < MAX_NESTING:
+            requirements += requirements_of(_text_of(inner), nesting + 1)
+        else:
+            requirements.append(_text_of(operand))
+    return requirements
 
 
 def tokens_of(text: str) -> list[Token]:
@@ -91,18 +109,24 @@ def _place(token: Token) -> str:
     return f"at character {token.start() + 1}"
 
 
-def _terms(tokens: Sequence[Token], *, nesting: int) -> Iterator[Term]:
-    for operand in _operands(tokens):
-        inner = _in_parentheses(operand)
+def _text_of(tokens: Sequence[Token]) -> str:
+    return tokens[0].string[tokens[0].start() : tokens[-1].end()]
+
+
+def _terms(tokens: Sequence[Token], *, nesting: int, is_negated: bool) -> Iterator[Term]:
+    for with_nots in _operands(tokens):
+        operand = list(dropwhile(lambda token: token[0].lower() == "not", with_nots))
+        negations = is_negated + len(with_nots) - len(operand)
+        inner, rest = _in_parentheses(operand)
         if inner and nesting < MAX_NESTING:
-            yield from _terms(inner, nesting=nesting + 1)
+            negations += rest in NEGATING_TESTS
+            yield from _terms(inner, nesting=nesting + 1, is_negated=negations % 2 == 1)
         elif operand:
-            start, end = operand[0].start(), operand[-1].end()
-            yield Term(start, end, operand[0].string[start:end])
+            yield Term(operand[0].start(), operand[-1].end(), _text_of(operand), is_negated=negations % 2 == 1)
 
 
 def _operands(tokens: Sequence[Token]) -> Iterator[list[Token]]:
-    """What stands between the outermost ANDs and ORs, without a leading NOT."""
+    """What stands between the outermost ANDs and ORs."""
     operand: list[Token] = []
     is_in_between = False  # BETWEEN has an AND of its own
     for token, depth in _with_depths(tokens):
@@ -110,22 +134,22 @@ def _operands(tokens: Sequence[Token]) -> Iterator[list[Token]]:
         if word in ("and", "or") and not is_in_between:
             yield operand
             operand = []
-        elif operand or word != "not":
+        else:
             operand.append(token)
         if word in ("between", "and"):
             is_in_between = word == "between"
     yield operand
 
 
-def _in_parentheses(operand: Sequence[Token]) -> Sequence[Token]:
-    """The condition in `(...)` or in `(...) IS NOT TRUE`; empty for any other operand."""
+def _in_parentheses(operand: Sequence[Token]) -> tuple[Sequence[Token], list[str]]:
+    """The condition in `(...)` or in `(...) IS NOT TRUE`, and the words after it; empty for any other operand."""
     if len(operand) < 3 or operand[0][0] != "(" or operand[1][0].lower() in STARTS_OF_QUERIES:
-        return ()
+        return (), []
     for index, (token, depth) in enumerate(_with_depths(operand)):
         if token[0] == ")" and depth == 0:
             rest = [token[0].lower() for token in operand[index + 1 :]]
-            return operand[1:index] if rest[:-1] in (["is"], ["is", "not"]) or not rest else ()
-    return ()
+            return (operand[1:index], rest) if rest[:-1] in (["is"], ["is", "not"]) or not rest else ((), [])
+    return (), []
 
 
 def _with_depths(tokens: Sequence[Token]) -> Iterator[tuple[Token, int]]:

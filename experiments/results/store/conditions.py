@@ -16,6 +16,7 @@ from splitbrain.experiments.results.store import short_terms
 from splitbrain.experiments.results.store.condition_terms import (
     Term,
     check_structure,
+    requirements_of,
     terms_of,
     with_terms_replaced,
 )
@@ -28,10 +29,13 @@ from splitbrain.experiments.results.store.expectation_terms import (
 )
 from splitbrain.experiments.results.store.filters import STATES
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.limit_terms import limit_in
+from splitbrain.experiments.results.store.latency_lines import LATENCIES
+from splitbrain.experiments.results.store.limit_terms import line_results, sql_lines, with_slow_failures
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query
-from splitbrain.experiments.results.store.setting_terms import NAME, Results, with_blanks, with_flags
+from splitbrain.experiments.results.store.result_terms import ResultTerms, column_name, names_in
+from splitbrain.experiments.results.store.run_result import OK
+from splitbrain.experiments.results.store.setting_terms import Results, with_blanks, with_flags
 from splitbrain.experiments.results.store.term_errors import FORMS, needs_value, why_not_sql, why_refused
 from splitbrain.experiments.results.store.views import RUNS
 from splitbrain.experiments.results.store.whole_designs import of_whole_designs
@@ -67,7 +71,8 @@ class Conditions:
         self.candidates = candidates
         self.plans = plans or ListedPlans(store)
         self.is_search = is_search
-        self.metrics = dict.fromkeys(metric for entry in candidates for metric in entry.metrics)
+        self.result_terms = ResultTerms(candidates)
+        self.metrics = self.result_terms.metrics
         self.columns = dict.fromkeys((*RUNS, *self.metrics))
         self.judge = ExpectationJudge(store, candidates)
 
@@ -77,31 +82,96 @@ class Conditions:
         Args:
             by_design: a term on metrics or checks holds for all runs of a design, or for none.
         """
-        read, as_typed = self._by_design if by_design else self._without_query, condition.strip()
+        _, folders = self._evaluated(condition, self._by_design if by_design else self._by_run)
+        return folders
+
+    def without_results(self, condition: str) -> str:
+        """What a condition requires of runs whatever their results; empty if nothing. Raises as `matches`."""
+        written_out, _ = self._evaluated(condition, self._by_run)
+        requirements = requirements_of(written_out)
+        kept = [text for text in requirements if not any(map(self._is_on_results, terms_of(text)))]
+        return condition if kept == requirements else " AND ".join(f"({text})" for text in kept)
+
+    def _is_on_results(self, term: Term) -> bool:
+        if not self.result_terms.is_on_results(term.text):
+            return False
+        compared = short_terms.COMPARISON.fullmatch(term.text)  # a setting's value may be `messages`, like the column
+        return not (compared and short_terms.WORD.fullmatch(compared["value"]) and compared["name"] in self._paths)
+
+    def _evaluated(self, condition: str, read: Callable[[Term], Reading]) -> tuple[str, set[str]]:
+        """The condition with its short terms written out, and the folders of the runs that match."""
+        as_typed = condition.strip()
         for _ in range(MOST_REWRITES):
             terms = terms_of(condition)
             readings = _read(terms, read, as_typed)
             if not _texts_among(readings):
                 try:
-                    return self._matches(condition, _results_among(readings))
+                    return condition, self._matches(condition, _results_among(readings))
                 except QueryError, BadRequest:
                     check_structure(condition)
                 # Only now is each term tried by itself, since that takes a query for each.
-                readings |= _read([term for term in terms if term not in readings], self._unless_accepted, as_typed)
+                unread = [term for term in terms if term not in readings]
+                readings |= _read(unread, lambda term: self._unless_accepted(term.text), as_typed)
             if not _texts_among(readings):
                 break
             condition = with_terms_replaced(condition, _texts_among(readings))
         else:
             raise BadRequest(f"it can't be read; {FORMS}")
         try:
-            return self._matches(condition, _results_among(readings))
+            return condition, self._matches(condition, _results_among(readings))
         except QueryError as error:
             raise BadRequest(why_not_sql(condition, error)) from error
 
-    def _without_query(self, term: str) -> Reading:
-        """Read a term that can't be SQL: words, fields, or an expectation."""
-        if not self._is_only_short(term):
-            return self._as_expectation(term)
+    def _by_run(self, term: Term) -> Reading:
+        """Read a term that can't be left to SQL: words, fields, `ok`, an expectation, or one on a latency."""
+        if self._is_only_short(term.text):
+            return self._as_words(term.text)
+        if column_name(term.text) == OK:  # the column is NULL for an unfinished run, which `NOT ok` must select
+            return short_terms.field_results("result", OK, self.candidates)
+        in_sql = sql_lines(term.text, self.metrics)
+        if in_sql and in_sql.has_upper_limit(is_negated=term.is_negated):
+            return in_sql.results(self.judge, is_negated=term.is_negated)
+        if (results := self._as_expectation(term)) is not None:
+            return results
+        may_hide_limit = not in_sql and not names_in(term.text).isdisjoint(LATENCIES)  # in a function, for example
+        return self._by_itself(term.text) if may_hide_limit else None
+
+    def _by_design(self, term: Term) -> Reading:
+        """Like `_by_run`, but a term on metrics or checks has the result of each run's design."""
+        reading = self._by_run(term)
+        if self._is_only_short(term.text):
+            return reading
+        if column_name(term.text) == OK and isinstance(reading, Mapping):
+            unfinished = {entry.folder: False for entry in self.candidates if entry.state != "complete"}
+            return {**of_whole_designs(reading, self.candidates, is_one_enough=False), **unfinished}
+        is_on_measurements = self.result_terms.is_on_measurements(term.text)
+        if reading is None:
+            reading = self._by_itself(term.text) if is_on_measurements else self._unless_accepted(term.text)
+        if reading is None or isinstance(reading, str) or not is_on_measurements:
+            return reading
+        seeks_failure = self.result_terms.seeks_failure(term.text)
+        # If nothing shows which run is the worst, all must meet what the condition asks of the term.
+        is_one_enough = term.is_negated if seeks_failure is None else seeks_failure
+        return of_whole_designs(reading, self.candidates, is_one_enough=is_one_enough)
+
+    def _by_itself(self, term: str) -> Results | str:
+        """Read a term that may be SQL. With a latency in a function, it is unknown if failed requests may change it."""
+        if (reading := self._unless_accepted(term)) is not None:
+            return reading
+        results = self._sql_results(term)
+        hidden_names = () if sql_lines(term, self.metrics) else names_in(term)
+        for slowed in with_slow_failures(self.candidates, hidden_names):
+            if_slow = Conditions(self.store, slowed, plans=self.plans)._sql_results(term)
+            for folder in {*results, *if_slow}:
+                if results.get(folder) != if_slow.get(folder):
+                    results[folder] = None
+        return results
+
+    def _sql_results(self, term: str) -> dict[str, bool | None]:
+        holding, failing = self._matches(term, {}), self._matches(f"NOT ({term})", {})
+        return {folder: folder in holding for folder in holding | failing}
+
+    def _as_words(self, term: str) -> Reading:
         parts = short_terms.parts_of(term)
         if len(parts) > 1 or term.startswith("-"):
             return _written_out(parts)
@@ -122,17 +192,15 @@ class Conditions:
 
     def _is_word_or_field(self, term: str) -> bool:
         """A column of numbers or truths, such as `ok`, is a condition in SQL, and no word to search for."""
-        name = _column_name(term)
+        name = column_name(term)
         is_text = name in RUNS and "VARCHAR" in RUNS[name].kind
         is_sql = name in TRUTHS or (name in self.columns and not is_text)
         return bool(short_terms.FIELD.fullmatch(term) or (short_terms.WORD.fullmatch(term) and not is_sql))
 
-    def _as_expectation(self, term: str) -> Results | None:
+    def _as_expectation(self, term: Term) -> Results | None:
         """None if the term is no expectation, or was SQL or a setting before conditions took expectations."""
-        if limit := limit_in(term):
-            return limit.results(self.judge)
         try:
-            line = parse_term(term, self.metrics)
+            line = parse_term(term.text, self.metrics)
         except expect.MalformedExpectation:
             return None
         if line.share is not None:
@@ -141,30 +209,7 @@ class Conditions:
             return None
         if any(reference.name not in self.columns and reference.name in self._paths for reference in line.references):
             return None
-        return self.judge.results(line)
-
-    def _by_design(self, term: str) -> Reading:
-        """Like `_without_query`, but a term on metrics or checks has the result of each run's design."""
-        if self._is_only_short(term):
-            return self._without_query(term)
-        if (results := self._as_expectation(term)) is not None:
-            return of_whole_designs(results, self.candidates)
-        reading = self._unless_accepted(term)
-        if isinstance(reading, str) or not self._names_result(term):
-            return reading
-        if reading is None:
-            holding, failing = self.matches(term), self.matches(f"NOT ({term})")
-            reading = {folder: folder in holding for folder in holding | failing}
-        return of_whole_designs(reading, self.candidates)
-
-    def _names_result(self, term: str) -> bool:
-        """Whether a term names a metric or a check."""
-        names = {_column_name(name[0]) for name in NAME.finditer(term)}
-        checks = {check for entry in self.candidates for check in entry.verdicts}
-        compared = short_terms.COMPARISON.fullmatch(term)
-        if compared and compared["name"] in short_terms.FIELDS:  # its value may be `failed`, like the metric
-            return False
-        return not names.isdisjoint(self.metrics) or bool(compared and compared["name"] in checks)
+        return line_results(line, self.judge, is_negated=term.is_negated)
 
     def _unless_accepted(self, term: str) -> Reading:
         """None for SQL or a setting, and else another reading. Raises BadRequest if there is none."""
@@ -233,12 +278,12 @@ class Conditions:
         return dict.fromkeys(path for of_run in self._distinct_settings for path in of_run if path not in self.columns)
 
 
-def _read(terms: Sequence[Term], read: Callable[[str], Reading], as_typed: str) -> dict[Term, Results | str]:
+def _read(terms: Sequence[Term], read: Callable[[Term], Reading], as_typed: str) -> dict[Term, Results | str]:
     """The terms that get a reading. An error names its term, unless the user typed nothing else."""
     readings = {}
     for term in terms:
         try:
-            reading = read(term.text)
+            reading = read(term)
         except BadRequest as error:
             if term.text == as_typed:
                 raise
@@ -260,10 +305,6 @@ def _written_out(parts: Sequence[str]) -> str:
     """Terms that stood side by side. A minus selects the runs that its term does not, also if that is unknown."""
     terms = (f"({part[1:]}) IS NOT TRUE" if part.startswith("-") else part for part in parts)
     return " AND ".join(terms)
-
-
-def _column_name(text: str) -> str:
-    return text.strip('"').lower().removeprefix("runs.")
 
 
 def _check_word(term: str) -> None:

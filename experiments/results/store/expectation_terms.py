@@ -21,6 +21,7 @@ from splitbrain.experiments.results.store.errors import StoreError
 from splitbrain.experiments.results.store.folder import read_summary
 from splitbrain.experiments.results.store.index import Entry
 from splitbrain.experiments.results.store.lag import as_group_run
+from splitbrain.experiments.results.store.latency_lines import upper_limited
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean, there_are
 
@@ -44,8 +45,6 @@ def is_also_sql(line: expect.Expectation, columns: Collection[str]) -> bool:
     if isinstance(line.claim, expect.VerdictIs) or line.variants or line.scenarios or line.share is not None:
         return False
     if any(may_be_bound(reference.name) for reference in line.references):
-        return False
-    if expect.limited_percentile(line.claim):
         return False
     return line.text.isascii() and _is_plain(line.claim.left, columns) and _is_plain(line.claim.right, columns)
 
@@ -94,7 +93,7 @@ class ExpectationJudge:
         self._runs: dict[str, expect.GroupRun] = {}
 
     def results(self, line: expect.Expectation) -> dict[str, bool | None]:
-        """Whether a line holds, by folder. None if it is unknown, or about other variants or scenarios.
+        """Whether a line holds, by folder. None if it is unknown, and absent where it measures nothing.
 
         Raises: BadRequest if the line names something that no run has: an empty list would say that nothing failed.
         """
@@ -102,15 +101,21 @@ class ExpectationJudge:
             raise BadRequest(problem)
         self._check_names(line)
         runs = {entry.folder: self._run(entry, line) for entry in self.entries}
-        percentile = expect.limited_percentile(line.claim)
-        if not (percentile and any(with_failures(percentile, run.metrics) for run in runs.values())):
-            for reference in line.references:
-                _check_measured(reference, runs.values())
+        latencies = upper_limited(line)
+
+        def has_measured(run: expect.GroupRun, reference: expect.Reference) -> bool:
+            has_failures = reference in latencies and with_failures(reference, run.metrics) is not None
+            return has_failures or reference.name + reference.labels in run.metrics
+
+        for reference in line.references:
+            if not any(has_measured(run, reference) for run in runs.values()):
+                _refuse_unmeasured(reference, runs.values())
         results: dict[str, bool | None] = {}
         for entry in self.entries:
             run = runs[entry.folder]
             is_in_scenarios = not line.scenarios or _scenario_of(entry) in line.scenarios
-            if is_in_scenarios and (line.checker is None or line.checker in run.verdicts):
+            has_metrics = all(has_measured(run, reference) for reference in line.references)
+            if is_in_scenarios and has_metrics and (line.checker is None or line.checker in run.verdicts):
                 holds, _, _ = expect.judge_group(line, [run])
                 results[entry.folder] = None if holds == "unknown" else holds
         return results
@@ -128,10 +133,10 @@ class ExpectationJudge:
 
     def _run(self, entry: Entry, line: expect.Expectation) -> expect.GroupRun:
         is_in_index = line.checker is None and not any(reference.labels for reference in line.references)
-        if expect.limited_percentile(line.claim):
+        if upper_limited(line):
             if entry.has_old_metrics:  # it could not be measured again, so its failed requests are unknown
                 return NO_RESULTS
-            if entry.metrics.get("failed"):
+            if entry.metrics.get("failed") or entry.metrics.get("availability", 1) < 1:
                 is_in_index = False  # it lacks the percentiles of all requests
         if is_in_index and entry.fabric == "sim" and not entry.too_small:  # so it has no lag, and lost no clients
             return expect.GroupRun(entry.variant, (), entry.metrics, {})
@@ -150,11 +155,9 @@ def _scenario_of(entry: Entry) -> str:
     return str(entry.matrix.get(SCENARIO, OWN))
 
 
-def _check_measured(reference: expect.Reference, runs: Collection[expect.GroupRun]) -> None:
-    """Raise BadRequest if no run has a value of a metric, with the labels that runs do have."""
+def _refuse_unmeasured(reference: expect.Reference, runs: Collection[expect.GroupRun]) -> None:
+    """Raise BadRequest for a metric of which no run has a value, with the labels that runs do have."""
     name = reference.name + reference.labels
-    if any(name in run.metrics for run in runs):
-        return
     measured = sorted(filter(is_shown, set[str]().union(*(run.metrics for run in runs))))
     forms = [form for form in map(MetricName.parse, measured) if form.metric == reference.name]
     if not forms:

@@ -17,6 +17,8 @@ def result_of(entry: Entry) -> str:
 
 
 def results_of(entry: Entry) -> list[str]:
-    """All that apply to a run. As for `--ok`, an expected failure is ok, and an unknown result is not."""
+    """All that apply to a run. An expected failure is ok; any other readable run, finished or not, is not ok."""
     result = result_of(entry)
-    return {AS_EXPECTED: [result, OK], UNKNOWN: [result, NOT_OK]}.get(result, [result])
+    if result in (OK, NOT_OK, "unreadable"):
+        return [result]
+    return [result, OK if result == AS_EXPECTED else NOT_OK]

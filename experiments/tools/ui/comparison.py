@@ -19,6 +19,7 @@ from splitbrain.experiments.tools.ui.reports import sides_response
 from splitbrain.experiments.tools.ui.rows import SEEDS_OF, Row, rows_by_tag, rows_named, rows_of
 from splitbrain.experiments.tools.ui.served import name_of, served_entries, store
 from splitbrain.experiments.tools.ui.table.listing import FACETS, folders_by_menus, matching_folders, rows_with
+from splitbrain.experiments.tools.ui.table.matching import matching_whatever_results
 from splitbrain.experiments.views.report.markup import h
 
 routes = Blueprint("comparison", __name__)
@@ -36,7 +37,7 @@ def compare() -> Response:
         chosen.sort(key=lambda row: row.first.created_ns)
     entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
     if not entries:
-        raise BadRequest("No design matches the filter. In a comparison, most seeds of a design must meet a limit.")
+        raise BadRequest("No design matches the filter. In a comparison, a design must meet a limit in its worst seed.")
     if len(entries) > MOST_RUNS:
         raise BadRequest(f"These are {len(entries):,} runs. Choose or filter at most {MOST_RUNS:,}.")
     readable = OpenedRuns(entries)
@@ -62,9 +63,18 @@ def compare() -> Response:
     )
     if picked:
         return sides_response(list(sides.values()), readable, lost, actions)
-    in_scope = folders_by_menus([facet for facet in FACETS if facet != "result"])
-    compared = with_filtered_out(store(), list(sides.values()), readable.of(entries), in_scope=in_scope)
+    compared = _with_filtered_out(sides, readable, are_tags=split == "tag")
     return sides_response(compared, readable, lost, actions, selection=_selection(entries))
+
+
+def _with_filtered_out(sides: dict[str, Runs], readable: OpenedRuns, *, are_tags: bool) -> list[Runs]:
+    """The sides, with what the filters left out of each."""
+    in_scope = folders_by_menus([facet for facet in FACETS if facet != "result"])
+    in_scope &= matching_whatever_results(request.args.get("q", ""))
+    if are_tags:  # a tag is resolved first, or its older runs would replace the newest ones that don't match
+        tagged = [entry for entry in served_entries() if entry.folder in in_scope and sides.keys() & entry.tags]
+        sides = sides | (_sides(rows_by_tag(tagged), OpenedRuns(tagged)) if tagged else {})
+    return with_filtered_out(store(), list(sides.values()), readable.of(readable.entries), in_scope=in_scope)
 
 
 def _selection(kept: Sequence[Entry]) -> str:

@@ -83,12 +83,12 @@ def test_a_machine_that_was_too_small_gets_its_note(tmp_path):
 def test_equal_lag_excuses_no_doubled_latency(tmp_path):
     steady = stalls(500, 70, count=9, every_ms=270)
     patient = {"workload": {"register": {"rate": "50/s", "timeout": "2s"}}, "system": {"dynamo": {"w": 3, "r": 3}}}
-    before, after = (
+    before, again, after = (
         side(name, tmp_path, steady, host_lag_ms=70, cluster={"nodes": 3, "latency": "lan", "fsync": fsync}, **patient)
-        for name, fsync in (("before", "100ms"), ("after", "200ms"))
+        for name, fsync in (("before", "100ms"), ("again", "100ms"), ("after", "200ms"))
     )
     assert gate(before, after).outcome == "failed"
-    assert gate(before, Runs("again", before.runs)).outcome == "undecided"
+    assert gate(before, again).outcome == "undecided"
 
 
 def test_a_side_is_not_worse_while_lag_may_hide_its_gain(tmp_path):

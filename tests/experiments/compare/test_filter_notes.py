@@ -4,9 +4,9 @@ import pytest
 from support.stores.made_store import make_run
 
 from splitbrain.experiments.compare import Runs
-from splitbrain.experiments.compare.sides.filtered_out import folders_in_scope, with_filtered_out
+from splitbrain.experiments.compare.sides.filtered_out import with_filtered_out
 from splitbrain.experiments.results.opening import open_run
-from splitbrain.experiments.results.store.filters import RunFilter
+from splitbrain.experiments.results.store.filters import RunFilter, dropped_by_results
 
 
 def noted(store, other, *, is_in_scope=False):
@@ -26,10 +26,13 @@ def noted(store, other, *, is_in_scope=False):
         ({"matrix": {"cluster.nodes": 5}}, False, 0),
         ({"group": "g2"}, False, 0),
         ({"group": "g2"}, True, 1),
-        ({"group": "g2", "seed": 1}, True, 0),  # it repeats the kept run
+        ({"group": "g2", "seed": 1, "digest": "d1"}, True, 0),  # it repeats the kept run
+        ({"group": "g2", "seed": 1}, True, 1),  # its seed gave another run
+        ({"group": "g2", "seed": 1, "ended": False}, True, 0),
+        ({"group": "g2", "ended": False}, True, 1),
     ],
 )
-def test_a_side_misses_the_complete_runs_of_its_design_in_its_group_or_in_scope(tmp_path, other, is_in_scope, missed):
+def test_a_side_misses_the_runs_of_its_design_in_its_group_or_in_scope(tmp_path, other, is_in_scope, missed):
     runs = noted(tmp_path, other, is_in_scope=is_in_scope)
     assert (runs.filtered_out, len(runs.left_out)) == (missed, missed)
 
@@ -40,9 +43,10 @@ def test_the_note_names_seeds_only_if_none_of_their_runs_is_kept(tmp_path, seed,
     assert note.startswith(f"{what}, by the filters")
 
 
-def test_the_scope_ignores_only_the_filters_on_results(tmp_path):
-    passed, failed = make_run(tmp_path, 1, group="gaaaaaaaa"), make_run(tmp_path, 2, ok=False, group="gbbbbbbbb")
-    make_run(tmp_path, 3, experiment="other")
-    filters = RunFilter(experiment="made-up", ok=True, where="availability < 0.5")
-    assert folders_in_scope(tmp_path, filters, []) == {passed.name, failed.name}
-    assert folders_in_scope(tmp_path, filters, ["gbbbbbbbb"]) == {failed.name}
+def test_only_the_filters_on_results_drop_runs(tmp_path):
+    make_run(tmp_path, 1)
+    failed = make_run(tmp_path, 2, ok=False)
+    make_run(tmp_path, 3, experiment="other", ok=False)
+    make_run(tmp_path, 4, ok=False)
+    filters = RunFilter(experiment="made-up", ok=True, where="availability > 0.5 AND seed < 4")
+    assert [entry.folder for entry in dropped_by_results(tmp_path, filters)] == [failed.name]
