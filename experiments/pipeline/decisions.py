@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import chain
 from math import inf
 from typing import Literal, TypeAlias
 
@@ -15,10 +16,11 @@ from splitbrain.experiments.define.plan.plan import matrix_label
 from splitbrain.experiments.define.plan.scenarios import design_of, has_fault_variants
 from splitbrain.experiments.define.plan.seed_axis import without_seed_axis
 from splitbrain.experiments.measure.expect import Expectation
+from splitbrain.experiments.measure.expect.limits import with_failures
 from splitbrain.experiments.measure.metrics.operations import PER_MILLE
 from splitbrain.experiments.results.decision.budget import Budget, allowed_share
 from splitbrain.experiments.results.decision.decision import Decision, Result, RunResult, decide
-from splitbrain.experiments.results.decision.objectives import Limit, limit_of, objectives_of
+from splitbrain.experiments.results.decision.objectives import Limit, have_same_objectives, limit_of, objectives_of
 from splitbrain.experiments.results.harms.runs import Run, runs_with_summaries
 from splitbrain.experiments.results.store import StoredRun
 from splitbrain.experiments.results.store.derived import remembered_of_summaries
@@ -41,12 +43,17 @@ def decision_of_comparison(comparison: Comparison, budgets: Budgets) -> Decision
     """The decision between the sides, unless they are one design on two fabrics.
 
     There is none if a run of theirs is lost or filtered out, since that may be the worst, or if two share a run.
+    Nor is there one between groups with other objectives, of which the laxest would win.
     """
     lacks_runs = comparison.lost or any(side.filtered_out for side in comparison.sides)
     if lacks_runs or shared_runs(comparison.sides) or compared_fabrics(comparison):
         return None
     assert comparison.names is not None  # only the parts of a comparison have none
-    return _decision([comparison.runs[side.letter] for side in comparison.sides], comparison.names, budgets)
+    sides = [comparison.runs[side.letter] for side in comparison.sides]
+    plans_by_group: dict[str | None, list[Plan]] = {}
+    for run in chain.from_iterable(sides):
+        plans_by_group.setdefault(run.origin.group, []).append(run.plan)
+    return _decision(sides, comparison.names, budgets) if have_same_objectives(plans_by_group.values()) else None
 
 
 def _decision(sides: Sequence[Sequence[StoredRun]], names: Names, budgets: Budgets) -> Decision | None:
@@ -112,8 +119,9 @@ def _possible_spenders(result: Result) -> list[RunResult]:
 
 def _may_be_slow(limit: Limit, run: Run) -> bool:
     """False if a run's summary shows that it answered all these requests in time."""
-    metrics, labels = run.summary.metrics, limit.metric.labels
-    return bool(metrics.get(f"failed{labels}")) or metrics.get(f"latency_max_ms{labels}", inf) >= limit.bound
+    metrics = run.summary.metrics
+    slowest_ms = metrics.get(f"latency_max_ms{limit.metric.labels}", inf)
+    return with_failures(limit.metric, metrics) is not None or slowest_ms >= limit.bound
 
 
 def _count_budget(line: Expectation, run: Run) -> Budget | None:

@@ -1,5 +1,6 @@
 """The expectations by which a design is accepted or rejected, and the values that they judge."""
 
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.define.plan import Plan
@@ -37,6 +38,23 @@ def objectives_of(plan: Plan) -> list[expect.Expectation]:
         if line and is_objective(line) and _applies(line, plan.variant):
             objectives.append(line)
     return objectives
+
+
+def have_same_objectives(groups: Iterable[Sequence[Plan]]) -> bool:
+    """Whether each group has all the objectives of the others, as far as those apply to its variants."""
+    variants_and_lines = [({plan.variant for plan in plans}, _objectives_without_texts(plans)) for plans in groups]
+    all_lines = {line for _, lines in variants_and_lines for line in lines}
+    return not any(
+        _applies(missing, variant)
+        for variants, lines in variants_and_lines
+        for missing in all_lines - lines
+        for variant in variants
+    )
+
+
+def _objectives_without_texts(plans: Iterable[Plan]) -> set[expect.Expectation]:
+    """Two lines that differ only in their spaces are equal."""
+    return {line._replace(text="") for plan in plans for line in objectives_of(plan)}
 
 
 def _applies(line: expect.Expectation, variant: str | None) -> bool:

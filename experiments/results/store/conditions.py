@@ -12,6 +12,7 @@ from typing import TypeAlias
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.measure import expect
+from splitbrain.experiments.measure.metrics.operations import LATENCIES
 from splitbrain.experiments.results.store import short_terms
 from splitbrain.experiments.results.store.condition_terms import (
     Term,
@@ -29,7 +30,6 @@ from splitbrain.experiments.results.store.expectation_terms import (
 )
 from splitbrain.experiments.results.store.filters import STATES
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.latency_lines import LATENCIES
 from splitbrain.experiments.results.store.limit_terms import line_results, sql_lines, with_slow_failures
 from splitbrain.experiments.results.store.listed_plans import ListedPlans
 from splitbrain.experiments.results.store.query import Flags, QueryError, query

@@ -1,9 +1,7 @@
 """What a condition must know about a line that names a latency: whether failed requests count against it."""
 
 from splitbrain.experiments.measure import expect
-from splitbrain.experiments.measure.metrics.operations import PER_MILLE
 
-LATENCIES = (*PER_MILLE, "latency_mean_ms")
 TOO_SLOW_MS = 1e9  # stands for a failed request; SQL can still cast it to an integer
 OPPOSITES = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
 
@@ -19,16 +17,13 @@ def upper_limited(line: expect.Expectation) -> list[expect.Reference]:
     """The latencies of all requests that break a line if they grow."""
     if isinstance(line.claim, expect.VerdictIs):
         return []
-    latencies = [metric for metric in line.references if metric.name in LATENCIES and not metric.of_answers]
-    return [latency for latency in latencies if _must_be_small(latency, line.claim)]
+    return [latency for latency in expect.limited_latencies(line.claim) if _must_be_small(latency, line.claim)]
 
 
 def _must_be_small(latency: expect.Reference, claim: expect.Comparison) -> bool:
     def value_of(metric: expect.Reference) -> float:
         return TOO_SLOW_MS**3 if metric == latency else 1.0
 
-    if claim.operator in ("==", "!="):
-        return False
     left, right = expect.value(claim.left, value_of), expect.value(claim.right, value_of)
     if left is None or right is None:  # these trial values divide by zero, so assume the stricter case
         return True

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.expect.grammar import METRIC_UNITS
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
+from splitbrain.experiments.measure.metrics.operations import LATENCIES
 from splitbrain.experiments.results.store.condition_terms import COMMENT
 from splitbrain.experiments.results.store.expectation_terms import (
     AROUND_COLUMN,
@@ -22,7 +23,7 @@ from splitbrain.experiments.results.store.expectation_terms import (
     parse_term,
 )
 from splitbrain.experiments.results.store.index import Entry
-from splitbrain.experiments.results.store.latency_lines import LATENCIES, TOO_SLOW_MS, opposite, upper_limited
+from splitbrain.experiments.results.store.latency_lines import TOO_SLOW_MS, opposite, upper_limited
 from splitbrain.experiments.results.store.setting_terms import Results
 
 COLUMN = re.compile(r"(?<![\w.])[a-z]\w*\b(?!\[)")

@@ -103,6 +103,19 @@ def test_a_design_without_objectives_is_not_declared_the_winner(run):
     assert "decision" not in said.document
 
 
+@pytest.mark.parametrize(("limit", "has_decision"), [("latency_p95_ms<30ms", True), ("latency_p95_ms < 1s", False)])
+def test_groups_have_a_decision_only_by_the_same_objectives(run, tmp_path, limit, has_decision):
+    run("--variant", "fast", "--json")
+    run("--variant", "slow", "--json", expect=[limit])
+    said = splitbrain("compare", "@last-group~1", "@last-group", "--json", store=tmp_path / "runs")
+    assert ("decision" in said.document) == has_decision
+
+
+def test_an_untested_step_is_named_beside_a_missed_expectation(run):
+    chaos = [{"at": "2s", "rolling_restart": {"nodes": "all", "down": "1s"}}]
+    assert all(design["checks"] for design in designs_in(run("--json", chaos=chaos)).values())
+
+
 def test_a_group_that_lacks_a_run_has_no_decision(run, tmp_path):
     first = run("--json", repeat=2).document["runs"][0]["run"]
     assert splitbrain("rm", first, "--yes", store=tmp_path / "runs").code == 0
