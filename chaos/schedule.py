@@ -141,15 +141,14 @@ class Occurrence(NamedTuple):
 
 def occurrences(step: Step, *, seed: int, duration_ns: int) -> Iterator[Occurrence]:
     """The times of a step that are known before the run: of `at`, `every` and `random`, in order."""
-    if step.end_ns is not None:
-        duration_ns = min(duration_ns, step.end_ns)
+    end_ns = duration_ns if step.end_ns is None else min(duration_ns, step.end_ns)
     if step.at_ns is not None:
         late_ns = _up_to(step.jitter_ns, stream(seed, "chaos", step.key, "jitter")) if step.jitter_ns else 0
         yield Occurrence(0, step.at_ns + late_ns, step.for_ns)
     elif step.every_ns is not None:
-        yield from _every(step, step.every_ns, seed, duration_ns)
+        yield from _every(step, step.every_ns, seed, end_ns)
     elif step.between_ns is not None:
-        yield from _at_random(step, step.between_ns, seed, duration_ns)
+        yield from _at_random(step, step.between_ns, seed, end_ns=end_ns, duration_ns=duration_ns)
 
 
 def length_ns(step: Step, longest_ns: int | None, *, seed: int, draw: str) -> int | None:
@@ -205,18 +204,20 @@ def _every(step: Step, every_ns: int, seed: int, duration_ns: int) -> Iterator[O
             yield Occurrence(number, at_ns, step.for_ns)
 
 
-def _at_random(step: Step, between_ns: int, seed: int, duration_ns: int) -> Iterator[Occurrence]:
+def _at_random(step: Step, between_ns: int, seed: int, *, end_ns: int, duration_ns: int) -> Iterator[Occurrence]:
     """Exponential times between a heal and the next injection, and to the heal (MTBF and MTTR)."""
     draws = stream(seed, "chaos", step.key, "random")
     at_ns, number = step.start_ns or 0, 0
     while number != step.count:
-        gap_ns, left_ns = _whole_ms(exponential(draws) * between_ns), duration_ns - at_ns
+        gap_ns, left_ns = _whole_ms(exponential(draws) * between_ns), end_ns - at_ns
         if number == 0 and not step.allow_empty and between_ns <= left_ns:
-            # The step must happen. The remainder is distributed as a draw that is repeated until it fits.
+            # The step must happen, and in full. A remainder is distributed as a draw that is repeated until it fits.
             gap_ns = _whole_ms(gap_ns % left_ns)
+            if 0 < (room_ns := duration_ns - at_ns - (step.for_ns or 0)) < gap_ns:
+                gap_ns = _whole_ms(gap_ns % room_ns)
         at_ns += max(MS, gap_ns)
         for_ns = step.for_ns if step.heal_ns is None else max(MS, _whole_ms(exponential(draws) * step.heal_ns))
-        if at_ns >= duration_ns:
+        if at_ns >= end_ns:
             return
         yield Occurrence(number, at_ns, for_ns)
         at_ns += for_ns or 0

@@ -14,7 +14,7 @@ chaos:
   - {random: {between: 1s, heal: 400ms}, crash: {nodes: random}, max_affected: all}
   - {random: {between: 2s, heal: 400ms}, crash: {nodes: leader}, max_affected: all, allow_empty: true}
   - {random: {between: 2s}, restart: {nodes: random, down: 10ms}, max_affected: all}
-  - {random: {between: 4s, heal: 200ms}, crash: {nodes: all}, max_affected: all}
+  - {random: {between: 4s, heal: 200ms}, crash: {nodes: all}, max_affected: all, allow_empty: true}
   - {random: {between: 2s, heal: 1s}, delay: {nodes: random, time: 3ms}} # a hunt makes it up to 8 times as long, and some meet
   - {random: {between: 4s, heal: 1s}, reorder: {nodes: random, share: 30%, time: 3ms}}
   - {random: {between: 4s, heal: 1s}, duplicate: {nodes: random, share: 30%}}

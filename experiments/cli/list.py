@@ -159,6 +159,7 @@ def row(store: Path, entry: Entry) -> dict[str, Any]:
         "ok": entry.ok,
         "tags": entry.tags,
         "note": entry.note,
+        "stopped": entry.stopped,
         "too_small": entry.too_small,
         "digest": entry.digest,
         "metrics": entry.metrics,

@@ -50,7 +50,8 @@ class Column(NamedTuple):
 
 def result_label(entry: Entry) -> str:
     """How a run ended, without the reason."""
-    return run_label(entry.state, ok=entry.ok) + (" (small)" if entry.too_small else "")
+    label = run_label(entry.state, ok=entry.ok)
+    return label + (" (stopped)" if entry.stopped else "") + (" (small)" if entry.too_small else "")
 
 
 def _result_text(entry: Entry) -> str:

@@ -34,7 +34,7 @@ class Analysis(msgspec.Struct):
 
     plan: Plan
     result: FabricResult = NOTHING
-    failed: str | None = None  # why the fabric has failed
+    failed: str | None = None  # the error that has ended the run
     is_cut_short: bool = False  # an interrupt came outside the fabric
     added: Mapping[str, Verdict] = {}  # verdicts that don't follow from the recording
     recording: Recording | None = None
@@ -138,5 +138,6 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         memory_mb=result.memory_mb,
         machines=result.machines,
         lost_clients=judged.lost_clients,
+        stopped=judged.stopped,
         metrics_version=METRICS_VERSION,
     )

@@ -24,7 +24,7 @@ from splitbrain.experiments.define.plan.programs import clock_of, has_programs, 
 from splitbrain.experiments.define.plan.real_servers import has_real_servers, load_clients
 from splitbrain.experiments.define.plan.stored import to_run
 from splitbrain.experiments.define.plan.user_classes import has_user_code
-from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.define.spec.problem import InvalidFile, Problem, problem_text
 from splitbrain.experiments.define.spec.systems import user_code_error
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.results.store import StoreError, Summary, create, drop_journals
@@ -91,9 +91,9 @@ def execute(
         while_running: as in `run_plan`.
         replaces: the folder of an earlier run of the plan in this group. It is removed only if this run is complete.
 
-    Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code;
-        KeyboardInterrupt if that comes before anything is recorded, and then no folder is left; also if it comes while
-        the summary is written, and then the run is stored whole.
+    Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code, and then the run
+        is stored as failed; KeyboardInterrupt if that comes before anything is recorded, and then no folder is left;
+        also if it comes while the summary is written, and then the run is stored whole.
     """
     plan = to_run(plan)
     load_clients(plan)
@@ -178,9 +178,9 @@ class _Execution(msgspec.Struct, frozen=True):
             _written(folder, plan),
             closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
         ):
-            analysis, repetition = Analysis(plan), None
+            analysis, repetition, mistake = Analysis(plan), None, None
             try:
-                self._run_fabric(analysis, folder, recorder, may_fall_back=may_fall_back)
+                mistake = self._run_fabric(analysis, folder, recorder, may_fall_back=may_fall_back)
                 result = analysis.result
                 if note is not None:
                     analysis.result = result = msgspec.structs.replace(result, notes=(note, *result.notes))
@@ -199,11 +199,18 @@ class _Execution(msgspec.Struct, frozen=True):
                     raise
                 analysis.is_cut_short = True
                 finished = _close(folder, analysis, recorder, replaces=self.replaces)
+        if mistake is not None:
+            raise mistake
         again = msgspec.structs.replace(self, simulated=None, watch=unwatched)
         return finished if repetition is None else shared_state.instead_of(finished, repetition, again.run)
 
-    def _run_fabric(self, analysis: Analysis, folder: OpenRun, recorder: RunRecorder, *, may_fall_back: bool) -> None:
-        """Give an analysis the fabric's result, or the reason why that has failed."""
+    def _run_fabric(
+        self, analysis: Analysis, folder: OpenRun, recorder: RunRecorder, *, may_fall_back: bool
+    ) -> InvalidFile | None:
+        """Give an analysis the fabric's result, or the reason why that has failed.
+
+        Returns: the error in the user's code that has ended the run, which is to be raised once the run is stored.
+        """
         watch = _LastProgress(self.watch)
         try:
             try:
@@ -221,9 +228,14 @@ class _Execution(msgspec.Struct, frozen=True):
             if may_fall_back and isinstance(error, CannotStep):
                 shutil.rmtree(folder.path, ignore_errors=True)
                 raise
-            analysis.failed = failure_of(error, analysis.plan)
+            try:
+                analysis.failed = failure_of(error, analysis.plan)
+            except InvalidFile as mistake:
+                analysis.failed = "; ".join(map(problem_text, mistake.problems))
+                return mistake
             if analysis.failed is None:
                 raise
+        return None
 
     def _on_fabric(
         self, plan: Plan, folder: OpenRun, follow: Follow, watch: Callable[[Progress], None]

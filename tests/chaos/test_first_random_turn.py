@@ -24,6 +24,12 @@ def test_each_seed_has_a_turn_at_a_truncated_exponential_time():
     assert fmean(times_s) == pytest.approx(3 - 4 / math.expm1(4 / 3), rel=0.05)
 
 
+def test_that_turn_ends_within_the_run():
+    times_s = first_turns_s(3, for_ns=3 * SECOND)
+    assert len(times_s) == len(SEEDS)
+    assert max(times_s) <= 1
+
+
 @pytest.mark.parametrize(("between_s", "keys"), [(3, {"allow_empty": True}), (8, {})])
 def test_any_other_step_may_have_none(between_s, keys):
     share = len(first_turns_s(between_s, **keys)) / len(SEEDS)

@@ -7,6 +7,7 @@ import re
 
 import pytest
 from support.fabrics.machines import FILE, Machines
+from support.stopped_runs import is_only_stopped
 
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import Entry, FaultInjected, HostClock, NodeStarted
@@ -79,7 +80,7 @@ def test_a_machine_that_is_cut_off_for_a_while(machines: Machines) -> None:
     running.until(lambda entry: injected(entry, "loss", after_ns=outage.time_ns + AWAY_AFTER_NS))
     third.heal()
     ended = running.end()
-    assert ended.code == 0, ended.said
+    assert is_only_stopped(ended.run.stored.summary), ended.said
     assert f"clients-ap-southeast-1 on {third.ip} could not be reached from" in ended.notes
     faults = ended.run.recording().faults
     (away,) = (fault for fault in faults if fault.fault == OUTAGE)
@@ -98,7 +99,7 @@ def test_two_machines_that_are_cut_off_from_each_other_only(machines: Machines) 
     running.until(lambda entry: getattr(entry.item, "number", 0) >= FIRST_NUMBER)
     second.heal()
     ended = running.end()
-    assert ended.code == 0, ended.said
+    assert is_only_stopped(ended.run.stored.summary), ended.said
     assert f"n2 on {second.ip} and host n3 on {third.ip} could not reach each other" in ended.notes
 
 

@@ -6,6 +6,7 @@ import pytest
 from support.fabrics.machines import FILE, Machines
 from support.fabrics.network import Network
 from support.requirements import require
+from support.stopped_runs import is_only_stopped
 
 from splitbrain.cluster.journal import FaultInjected
 from splitbrain.cluster.ray_fabric.coordination.losses import FIRST_NUMBER, OUTAGE
@@ -39,7 +40,7 @@ def test_pings_find_a_machine_that_is_cut_off(machines: Machines) -> None:
     running.until(lambda entry: isinstance(entry.item, FaultInjected) and entry.item.fault == OUTAGE)
     third.heal()
     ended = running.end()
-    assert ended.code == 0, ended.said
+    assert is_only_stopped(ended.run.stored.summary), ended.said
     assert "on fd77::3 could not be reached" in ended.notes
 
 

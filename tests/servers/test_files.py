@@ -111,7 +111,7 @@ def test_what_only_emulated_nodes_follow_is_a_warning_and_stays_in_their_variant
 def test_an_expectation_pairs_an_emulated_run_with_a_real_one(tmp_path):
     file = written(tmp_path, ETCD + "variants: {emulated: {system: raft}, real: {}}")
     emulated, real = plans_of(str(file), tmp_path, Changes()).plans
-    summary = SimpleNamespace(metrics={}, too_small=False, verdicts={}, lost_clients=())
+    summary = SimpleNamespace(metrics={}, too_small=False, verdicts={}, why_partial="")
 
     def pairings(*plans):
         return {run[1] for run in group_runs([(plan, summary) for plan in plans])}

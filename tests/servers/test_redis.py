@@ -3,6 +3,8 @@
 import pytest
 from support.real_servers import needs, run_unprivileged
 
+import splitbrain
+
 pytestmark = [pytest.mark.ray, needs("redis")]
 
 PARTITIONED = """\
@@ -16,7 +18,6 @@ chaos:
   stop_when: [elections >= 2]
 final: {wait: 4s}
 check: [set, election-safety]
-expect: [set is invalid, elections >= 2]
 """
 
 
@@ -24,5 +25,7 @@ expect: [set is invalid, elections >= 2]
 def test_a_failover_loses_acknowledged_writes(tmp_path):
     (tmp_path / "partitioned.yaml").write_text(PARTITIONED)
     said = run_unprivileged("run", "partitioned.yaml", "--full", folder=tmp_path)
-    assert said.code == 0, said.out + said.err
+    summary = splitbrain.load_run("@last", store=tmp_path / "runs").stored.summary
+    assert summary.stopped, said.out + said.err
+    assert [summary.verdicts[name].valid for name in ("set", "election-safety")] == [False, True]
     assert "was added, but the last read" in said.out

@@ -6,6 +6,7 @@ import shutil
 import pytest
 from support.real_servers import needs
 from support.search import sized
+from support.stopped_runs import is_only_stopped
 
 import splitbrain
 
@@ -19,7 +20,7 @@ def run_with(tmp_path, settings, workload, rest, nodes=3):
     text = f"name: redis\ncluster: {{nodes: {nodes}}}\nsystem: {{redis: {settings}}}\nworkload: {{{workload}}}\n{rest}"
     (tmp_path / "redis.yaml").write_text(text)
     (run,) = splitbrain.run(tmp_path / "redis.yaml", store=tmp_path / "runs").runs
-    assert run.ok, next(tmp_path.glob("runs/*/summary.json")).read_text()
+    assert run.ok or is_only_stopped(run.stored.summary), next(tmp_path.glob("runs/*/summary.json")).read_text()
     return run.recording().history
 
 

@@ -56,7 +56,7 @@ def gaps_by_side(
         pair_by_point = {point: pairs[letter] for point, pairs in points.items() if letter in pairs}
         lines = (
             *missing_partners(baseline, other, matched[letter], in_cells),
-            *lost_clients((baseline, other)),
+            *partial_runs((baseline, other)),
             *late_machine((baseline, other), explains_change=letter in letters_with_lag_changes),
             *unequal_faults({point: {letter: pair} for point, pair in pair_by_point.items()}),
             *missing_checks(both, judged),
@@ -85,11 +85,13 @@ def missing_partners(
             )
 
 
-def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
+def partial_runs(sides: Sequence[ComparableSide]) -> Iterator[str]:
     """A line with the remedy for each side that had no users for some of its time."""
     for side, runs in sides:
         if any(run.summary and run.summary.lost_clients for run in runs):
             yield f"{side.title} lost clients with a worker process; run it again"
+        if any(run.summary and run.summary.stopped for run in runs):
+            yield f"{side.title} was ended early by stop_when; run it without that"
 
 
 def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> Iterator[str]:

@@ -56,6 +56,12 @@ def _short(text: str) -> str:
     return readable if len(readable) <= MAX_SHOWN else f"{readable[: MAX_SHOWN // 2]} ... {text[-MAX_SHOWN // 4 :]}"
 
 
+def problem_text(problem: Problem) -> str:
+    """A problem as editors and compilers write it: `file:line: path: message`."""
+    where = f"{problem.file}:{problem.line}" if problem.line else problem.file
+    return ": ".join(str(part) for part in (where, problem.path, problem.message) if part)
+
+
 def path_text(path: Iterable[str | int]) -> str:
     """Format a path as `chaos[0].crash`: keys joined by dots, list indexes in brackets."""
     text = ""

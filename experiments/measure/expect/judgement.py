@@ -104,7 +104,7 @@ class GroupRun(NamedTuple):
     pairing: tuple[Any, ...]  # equal in runs that are compared: seed, fabric
     metrics: Metrics
     verdicts: Mapping[str, Verdict]
-    has_lost_clients: bool = False  # then it can break a line, but not meet one
+    is_partial: bool = False  # it lost clients or was stopped, so it can break a line, but not meet one
     without_lag: Mapping[str, float] = _EXACT  # as for `judge`
     point: Mapping[str, str] = {}  # in the matrix; runs that are compared agree on the axes that they share
     case: Hashable = None  # equal in the runs of one design and scenario, which `in 80% of runs` counts together
@@ -209,8 +209,8 @@ def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str])
 
 
 def _outcome_in(runs: Sequence[GroupRun], holds: Holds, measured: Any) -> _Outcome:
-    """An outcome that rests on these runs. A pass becomes unknown if one of them lost clients."""
-    if holds is True and any(run.has_lost_clients for run in runs):
+    """An outcome that rests on these runs. A pass becomes unknown if one of them is partial."""
+    if holds is True and any(run.is_partial for run in runs):
         holds = "unknown"
     return _Outcome(holds, measured, tuple(run.case for run in runs))
 

@@ -130,7 +130,7 @@ def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClai
         # A limit on a percentile fails if no request was answered.
         return replace(unmeasured(claim), verdict=_verdict_of_bounds(claim, runs))
     verdict = _verdict_of_figure(claim, runs) if claim.figure else _verdict_of_bounds(claim, runs)
-    if verdict == "holds" and any(summary.lost_clients for summary in _of_variant(reference, runs)):
+    if verdict == "holds" and any(summary.why_partial for summary in _of_variant(reference, runs)):
         verdict = "unjudged"
     judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
     return replace(judged, measured=found.median, low=found.low, high=found.high)

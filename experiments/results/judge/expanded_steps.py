@@ -40,6 +40,12 @@ class ExpandedStep(NamedTuple):
         return self.top.count
 
     @property
+    def recurs(self) -> bool:
+        """Whether the schedule gives it several turns."""
+        top = self.top
+        return self.repeats > 1 or bool(top.every_ns or top.between_ns) or (top.count or 1) > 1
+
+    @property
     def due(self) -> int:
         """How many turns it must have at least."""
         return 1 if self.is_by_chance else self.repeats * (self.rounds or 1)

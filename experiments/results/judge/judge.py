@@ -21,16 +21,26 @@ from splitbrain.experiments.measure.metrics.reading import why_only_a_bound
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.final_phase import ordinary_operations
 from splitbrain.experiments.measure.recording.services import by_service
-from splitbrain.experiments.results.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict
-from splitbrain.experiments.results.judge.schedule import schedule_verdict
+from splitbrain.experiments.results.judge.lost_clients import lost_clients, lost_clients_verdict
+from splitbrain.experiments.results.judge.schedule import schedule_verdict, stop_of
+from splitbrain.experiments.results.judge.successes import success_verdict
 from splitbrain.experiments.results.judge.unanswered_limits import why_unanswered
 from splitbrain.experiments.results.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
 from splitbrain.experiments.results.store.harms import Impact
 from splitbrain.experiments.results.store.lag import LagRange, as_group_run, lag_in
-from splitbrain.experiments.results.store.summary import SCHEDULE, Anomaly, Expected, GroupExpected, LostClient, Summary
+from splitbrain.experiments.results.store.summary import (
+    SCHEDULE,
+    Anomaly,
+    Expected,
+    GroupExpected,
+    LostClient,
+    Stop,
+    Summary,
+    why_partial,
+)
 
 CLIENTS = "clients"
-"""The name of an extra verdict, added when clients were lost, learned too few outcomes, or preloaded too few keys."""
+"""The name of an extra verdict, added when clients were lost, had no success, or learned or preloaded too little."""
 PRIVATE_STATE = "private-state"
 """The name of an extra verdict, added when servers on Ray shared state without which the simulator fails them."""
 
@@ -48,6 +58,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     untested: tuple[str, ...] = ()  # what the checks that passed had no chance to find
     anomalies: dict[str, Anomaly] = {}  # by failed check; only of a stored run that is checked again
     lost_clients: tuple[LostClient, ...] = ()
+    stopped: Stop | None = None
 
 
 def judge_run(
@@ -64,7 +75,8 @@ def judge_run(
     A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
     every other one must find the run valid. If a step was not tested, or an operator's command was not
     carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
-    If a lost worker process took clients with it, `clients` is unknown, and so is every expectation that would pass.
+    If no request succeeded, `clients` is unknown. In a run that lost clients or that `stop_when` ended, one of the two
+    is unknown, and so is every expectation that would pass.
 
     Args:
         known: verdicts of checkers that have judged already.
@@ -85,7 +97,7 @@ def judge_run(
         verdicts = {name: _without_final_reads(name, verdict) for name, verdict in verdicts.items()}
     if (unmet := schedule_verdict(recording, plan)) is not None:
         verdicts[SCHEDULE] = unmet
-    lost = lost_clients(recording)
+    lost, stop = lost_clients(recording), stop_of(plan, recording)
     if (unanswered := _clients_verdict(plan, recording, lost)) is not None:
         verdicts[CLIENTS] = unanswered
     needs_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
@@ -94,7 +106,7 @@ def judge_run(
     without_lag = lag_in(impact_of(metrics), metrics, too_small=True).best_values() if too_small and plan.expect else {}
     run = expect.GroupRun(None, (), measured, verdicts, without_lag=without_lag)
     reasons = _why_unusable(run, _why_missing(plan.expect, measured, no_value))
-    expected = tuple(_unless_lost(judged_line(line, run, reasons), lost) for line in plan.expect)
+    expected = tuple(_unless_partial(judged_line(line, run, reasons), why_partial(lost, stop)) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     judged = Judged(
@@ -106,6 +118,7 @@ def judge_run(
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
         lost_clients=lost,
+        stopped=stop,
     )
     judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
@@ -133,8 +146,9 @@ def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient
     if any(workload.settings.get("preload") for workload in plan.workloads):
         from splitbrain.experiments.results.judge.preload import preload_verdict  # lazy: few workloads preload keys
 
-        return preload_verdict(plan, recording)
-    return None
+        if verdict := preload_verdict(plan, recording):
+            return verdict
+    return success_verdict(plan, recording)
 
 
 def _notes(recording: Recording, metrics: Mapping[str, float | None], expected: Sequence[Expected]) -> Iterator[str]:
@@ -239,10 +253,10 @@ def judged_line(text: str, run: expect.GroupRun, reasons: Mapping[str, str] = Ma
     return Expected(text=text, holds=holds, value=value, reason=reason, right=right)
 
 
-def _unless_lost(line: Expected, lost: Sequence[LostClient]) -> Expected:
-    """An expectation's result, with unknown in place of a pass if the run lost clients."""
-    if lost and line.holds is True:
-        return msgspec.structs.replace(line, holds="unknown", reason=f"it is met, but with {loss_text(lost)}")
+def _unless_partial(line: Expected, why: str) -> Expected:
+    """An expectation's result, with unknown in place of a pass if the run is partial for this reason."""
+    if why and line.holds is True:
+        return msgspec.structs.replace(line, holds="unknown", reason=f"it is met, but by a partial run ({why})")
     return line
 
 
@@ -319,9 +333,9 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
         for (plan, summary), run in zip(meant, group_runs(meant), strict=True)
     )
     reason = why_unanswered(line, group) or _reason(line, relevant if holds == "unknown" else ())
-    lost = [client for _, summary in meant for client in summary.lost_clients]
-    if holds == "unknown" and reason is msgspec.UNSET and lost:
-        reason = f"it depends on a run with {loss_text(lost)}"
+    partial = [summary.why_partial for _, summary in meant if summary.why_partial]
+    if holds == "unknown" and reason is msgspec.UNSET and partial:
+        reason = f"it depends on a partial run ({partial[0]})"
     right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
     return GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right)
 

@@ -34,14 +34,5 @@ def lost_clients_verdict(lost: Sequence[LostClient], topology: Topology) -> Verd
     """The unknown verdict that keeps such a run from being ok, even if it has no expectation."""
     clients = len(topology.clients)
     who = "all clients" if len(lost) == clients else f"{len(lost)} of {clients} client nodes"
-    reason = f"a lost worker process took {who} with it at {_first_time(lost)}"
+    reason = f"a lost worker process took {who} with it at {min(client.time_ns for client in lost) / SECOND:.1f} s"
     return Verdict(valid="unknown", checked=0, reason=reason)
-
-
-def loss_text(lost: Sequence[LostClient]) -> str:
-    """`clients lost at 2.0 s`. There must be a loss."""
-    return f"clients lost at {_first_time(lost)}"
-
-
-def _first_time(lost: Sequence[LostClient]) -> str:
-    return f"{min(client.time_ns for client in lost) / SECOND:.1f} s"

@@ -1,8 +1,8 @@
 """Builds the record of what became of each step of a run's schedule.
 
-A fault was injected if it was in force as written, even if the run ended before its heal. It need not have met a
+A fault was injected if it was in force as written, and one of its step's turns was measured. It need not have met a
 message: a design that does not use a link has survived the cut of that link. `shortfalls.py` finds the injections that
-were not as written.
+were not as written, and `unmeasured_steps.py` those that were not measured.
 
 A record counts a step's turns (see `expanded_steps.py`), reports one of them, and says whether the step may fall short.
 """
@@ -27,7 +27,8 @@ from splitbrain.experiments.results.judge.expanded_steps import ExpandedStep, ex
 from splitbrain.experiments.results.judge.failed_starts import failed_start, stuck_servers
 from splitbrain.experiments.results.judge.shortfalls import ALLOW, Shortfall, of_injections, of_skip
 from splitbrain.experiments.results.judge.undrawn_steps import undrawn_keys
-from splitbrain.experiments.results.judge.unreached_steps import NO_TURN, missed_turns, why_unreached
+from splitbrain.experiments.results.judge.unmeasured_steps import unmeasured_injections
+from splitbrain.experiments.results.judge.unreached_steps import MORE_TURNS, NO_TURN, missed_turns, why_unreached
 from splitbrain.experiments.results.judge.waiting_steps import awaited_by_steps
 from splitbrain.experiments.results.store.summary import StepRecord
 
@@ -62,7 +63,8 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     steps = {expanded.key: expanded for expanded in with_blocks if expanded.step.fault}
     begun = {fault.key for fault in run.faults}
     settings = {key: _settings(expanded.step) for key, expanded in steps.items() if key in begun}
-    turns_by_key = _turns_by_key(steps, run, of_injections(plan, run, hits, settings, stuck=stuck))
+    unmeasured = unmeasured_injections(plan, run, {key: expanded.step for key, expanded in steps.items()})
+    turns_by_key = _turns_by_key(steps, run, of_injections(plan, run, hits, settings, stuck=stuck), unmeasured)
     injected_tops = {expanded.top_key for key, expanded in steps.items() if turns_by_key[key].injected}
     awaited = awaited_by_steps(plan, run, settings, stuck) if stuck else {}
     missed, remedies, design = missed_turns(run), _role_remedies(plan, run), _design(plan)
@@ -92,21 +94,32 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
 
 
 def _turns_by_key(
-    steps: Mapping[str, ExpandedStep], recording: Recording, remarks: Mapping[int, Shortfall]
+    steps: Mapping[str, ExpandedStep],
+    recording: Recording,
+    remarks: Mapping[int, Shortfall],
+    unmeasured: Mapping[int, Shortfall],
 ) -> dict[str, Turns]:
-    """`remarks` are by the number of an injection."""
-    injections: dict[str, list[Shortfall]] = defaultdict(list)
+    """`remarks` and `unmeasured` are by the number of an injection."""
+    injections: dict[str, dict[int, Shortfall]] = defaultdict(dict)
     for fault in recording.faults:
-        injections[fault.key].append(remarks.get(fault.number, AS_WRITTEN))
+        injections[fault.key][fault.number] = remarks.get(fault.number, AS_WRITTEN)
     skips: dict[str, list[FaultSkipped]] = defaultdict(list)
     for skip in recording.skipped:
         skips[skip.key].append(skip)
     turns = {}
     for key, expanded in steps.items():
         refusals = [of_skip(skip) for skip in skips[key] if skip.cause not in NO_TURN]
-        outcomes = refusals + _without_cut_off_rounds(expanded, injections[key])
+        outcomes = refusals + _without_cut_off_rounds(expanded, _with_unmeasured(injections[key], unmeasured))
         turns[key] = Turns(outcomes, has_error=any(skip.error for skip in skips[key]))
     return turns
+
+
+def _with_unmeasured(injections: Mapping[int, Shortfall], unmeasured: Mapping[int, Shortfall]) -> list[Shortfall]:
+    """The injections of one step. One measured turn is enough; without any, those that went as written fall short."""
+    as_written = {number for number, turn in injections.items() if turn.outcome == "injected"}
+    if as_written - unmeasured.keys():
+        return list(injections.values())
+    return [unmeasured[number] if number in as_written else turn for number, turn in injections.items()]
 
 
 def _without_cut_off_rounds(expanded: ExpandedStep, injections: list[Shortfall]) -> list[Shortfall]:
@@ -142,11 +155,16 @@ def _is_optional(
         return True
     if expanded.is_at_random_times and was_top_injected:  # a `random` step may skip some of its turns, but not all
         return True
+    is_only_unmeasured = {turn.outcome for turn in turns.outcomes} == {"not measured"}
+    if is_only_unmeasured and expanded.is_by_chance and expanded.recurs:  # its block's measured turn drew another step
+        return was_top_injected
     return is_undrawn and not turns.shortfalls  # it need not be drawn, but once drawn it is due
 
 
 def _remedy(turn: Shortfall, expanded: ExpandedStep, of_roles: Mapping[str, str], plan: Plan) -> str:
     remedy = of_roles.get(expanded.top_key) or of_roles.get(expanded.key) or turn.remedy
+    if turn.outcome == "not measured" and expanded.top.between_ns:  # the times of its turns depend on the seed
+        return MORE_TURNS
     if remedy == ALLOW and has_built_in_steps(plan):  # the user can't edit those
         return ""
     return remedy

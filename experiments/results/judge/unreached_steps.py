@@ -11,6 +11,7 @@ from splitbrain.experiments.results.judge.shortfalls import Shortfall, longer_ru
 from splitbrain.experiments.text.plurals import counted
 
 NO_TURN = ("chance", "unseen")  # the causes of skips which say that a step's turn did not come
+MORE_TURNS = "write a shorter between, or allow_empty: true"
 WHOLE_SCHEDULE = ""  # the key of the skip which says that no step began, for want of a steady state
 
 
@@ -52,7 +53,7 @@ def why_unreached(
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     # The reasons below suppose that the turn was sure to come.
     if is_undrawn or expanded.is_at_random_times:
-        remedy = "write a shorter between, or allow_empty: true" if expanded.top.between_ns else ""
+        remedy = MORE_TURNS if expanded.top.between_ns else ""
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended", remedy)
     # Neither remedy below brings a server back. A step that is set after the end needs a longer run in any case.
     if awaited and (expanded.top.at_ns or 0) < plan.duration_ns:

@@ -15,7 +15,6 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import own_among
 from splitbrain.experiments.measure.over_seeds import statistic_name
 from splitbrain.experiments.results.harms.runs import Run
-from splitbrain.experiments.results.judge.lost_clients import loss_text
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.cell import Mark, Row, VariantCell
 from splitbrain.experiments.results.overview.check_results import (
@@ -177,7 +176,7 @@ def _verdict_of_one(summary: Summary, *, is_group_ok: bool) -> str:
         return state_word(summary)
     if is_group_ok and summary.ok:
         verdict = "ok"
-    elif is_group_ok and _is_undecided(summary) and not summary.lost_clients:
+    elif is_group_ok and _is_undecided(summary) and not summary.why_partial:
         verdict = "NOT OK: a check is unknown"
     else:
         verdict = "NOT OK"
@@ -186,23 +185,26 @@ def _verdict_of_one(summary: Summary, *, is_group_ok: bool) -> str:
 
 def state_word(summary: Summary) -> str:
     """How a run ended. A bare "failed" would read as a failed check."""
-    return "fabric failed" if summary.state == "failed" else summary.state
+    return "failed with an error" if summary.state == "failed" else summary.state
 
 
 def limits_text(summaries: Sequence[Summary]) -> str:
-    """What a headline adds if these runs lost clients: ` (clients lost at 2.0 s)`. Otherwise empty."""
-    losses = [summary.lost_clients for summary in summaries if summary.lost_clients]
-    if not losses:
+    """What a headline adds if some of these runs are partial: ` (clients lost at 2.0 s)`. Otherwise empty."""
+    partial = [summary for summary in summaries if summary.why_partial]
+    if not partial:
         return ""
-    return f" ({loss_text(losses[0])})" if len(summaries) == 1 else f" (clients lost in {len(losses)})"
+    if len(summaries) == 1:
+        return f" ({partial[0].why_partial})"
+    causes = Counter("clients lost in" if summary.lost_clients else "stop_when ended" for summary in partial)
+    return f" ({', '.join(f'{cause} {count}' for cause, count in causes.items())})"
 
 
 def _is_undecided(run: Summary) -> bool:
-    """Whether a complete run is not ok only because some of its checks are unknown, or it lost clients."""
+    """Whether a complete run is not ok only because some of its checks are unknown, or it is partial."""
     if run.ok or run.state != "complete":
         return False
     reasons = [broken for broken in all_broken(run) if broken.outcome != EXPECTED_FAILURE]
-    if run.lost_clients:
+    if run.why_partial:
         return all(broken.outcome == UNKNOWN for broken in reasons)
     return bool(reasons) and all(broken.outcome == UNKNOWN and broken.name in run.verdicts for broken in reasons)
 

@@ -81,6 +81,7 @@ class ShortSummary(msgspec.Struct):
     ok: bool = False
     interrupted: bool = False
     failed: str | None = None
+    stopped: dict[str, Any] | None = None
     too_small: bool = False
     digest: str | None = None
     messages: int = 0

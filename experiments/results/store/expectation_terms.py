@@ -138,7 +138,7 @@ class ExpectationJudge:
                 return NO_RESULTS
             if entry.metrics.get("failed") or entry.metrics.get("availability", 1) < 1:
                 is_in_index = False  # it lacks the percentiles of all requests
-        if is_in_index and entry.fabric == "sim" and not entry.too_small:  # so it has no lag, and lost no clients
+        if is_in_index and entry.fabric == "sim" and not (entry.too_small or entry.stopped):  # whole, and without lag
             return expect.GroupRun(entry.variant, (), entry.metrics, {})
         if entry.folder not in self._runs:
             self._runs[entry.folder] = NO_RESULTS

@@ -36,7 +36,7 @@ from splitbrain.experiments.results.store.marks import MARKS, Marks, read_marks
 from splitbrain.experiments.text.decoding import decode_json
 
 INDEX = ".index"
-FORMAT = 9  # of the index; it changes with the fields of `Entry`
+FORMAT = 10  # of the index; it changes with the fields of `Entry`
 HEAD_BYTES = 6  # of the index: its format, METRICS_VERSION, and a CRC-32 of the rest
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
@@ -86,6 +86,7 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     programs: str = ""  # a hash of the files of its programs
     lag_bounds: dict[str, str] = {}  # those of `metrics` that the machine's lag leaves open, each with its word
     has_old_metrics: bool = False  # if so, `metrics` lacks the corrected and the new ones; see `with_todays_metrics`
+    stopped: bool = False  # whether `stop_when` ended it
 
     @property
     def setup(self) -> tuple[str, ...]:
@@ -311,6 +312,7 @@ def _with_summary(entry: Entry, summary: ShortSummary) -> Entry:
 
     entry.state = "failed" if summary.failed is not None else "interrupted" if summary.interrupted else "complete"
     entry.ok, entry.too_small, entry.digest = summary.ok, summary.too_small, summary.digest
+    entry.stopped = summary.stopped is not None
     entry.messages, entry.wall_s, entry.virtual_s = summary.messages, summary.wall_s, summary.virtual_s
     entry.metrics = {name: value for name, value in summary.metrics.items() if not MetricName.parse(name).labels}
     if summary.has_old_metrics:

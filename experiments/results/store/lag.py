@@ -110,8 +110,8 @@ def lag_of(summary: Summary) -> Lag:
 def as_group_run(summary: Summary, variant: str | None, pairing: tuple[object, ...] = ()) -> expect.GroupRun:
     """What expectations see of a stored run."""
     best = lag_of(summary).best_values() if summary.too_small else {}
-    has_lost_clients = bool(summary.lost_clients)
-    return expect.GroupRun(variant, pairing, summary.metrics, summary.verdicts, has_lost_clients, without_lag=best)
+    is_partial = bool(summary.why_partial)
+    return expect.GroupRun(variant, pairing, summary.metrics, summary.verdicts, is_partial, without_lag=best)
 
 
 def has_lag(summary: Summary) -> bool:

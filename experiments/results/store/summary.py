@@ -35,7 +35,7 @@ CONTRACT = (
     "virtual_s",
 )
 """The keys that `--json` prints for a run, in this order."""
-OPTIONAL = ("notes", "no_value", "untested", "not_tested", "machines", "lost_clients")
+OPTIONAL = ("notes", "no_value", "untested", "not_tested", "machines", "lost_clients", "stopped")
 """The keys that it prints only if they are not empty."""
 OF_IMPACT = ("harms", "usual_harms", "outages", "exits", "start_harms", "as_usual")
 """The fields of `Impact` that follow them."""
@@ -74,7 +74,7 @@ class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
     label: str = ""  # its name in the labels `before`, `during` and `after`, if its phases are measured
 
 
-StepOutcome: TypeAlias = Literal["injected", "skipped", "hit nobody", "never reached", "unable to hurt"]
+StepOutcome: TypeAlias = Literal["injected", "skipped", "hit nobody", "never reached", "unable to hurt", "not measured"]
 
 
 class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
@@ -189,6 +189,27 @@ class LostClient(msgspec.Struct, frozen=True, kw_only=True):
     time_ns: int  # since the start of the run
 
 
+class Stop(msgspec.Struct, frozen=True, kw_only=True):
+    """The condition of `stop_when` that ended a run."""
+
+    condition: str
+    time_ns: int  # when it came true
+
+    @property
+    def text(self) -> str:
+        return f"stopped at {self.time_ns / 1e9:.1f} s by stop_when: {self.condition}"
+
+
+def why_partial(lost: Sequence[LostClient], stop: Stop | None) -> str:
+    """Why a run's clients did not send all that they should, such as `clients lost at 2.0 s`; empty if they did.
+
+    Such a run is *partial*. It can break a limit, but meets none, since the missing requests might have broken it.
+    """
+    if lost:
+        return f"clients lost at {min(client.time_ns for client in lost) / 1e9:.1f} s"
+    return stop.text if stop else ""
+
+
 class Summary(msgspec.Struct, frozen=True, kw_only=True):
     """How a run ended."""
 
@@ -210,7 +231,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     virtual_s: float | None = None
     ok: bool = False
     interrupted: bool = False
-    failed: str | None = None  # why the fabric failed
+    failed: str | None = None  # the error that ended it: of the fabric, or of a node's code
     notes: tuple[str, ...] = ()
     too_small: bool = False  # the machine could not keep up, so expectations take its performance metrics as ranges
     start_s: float | None = None  # until all nodes ran, on Ray
@@ -221,7 +242,8 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     anomalies: dict[str, Anomaly] = {}  # by failed check; `anomaly_lines` finds any that are missing
     machines: dict[str, tuple[str, ...]] = {}  # on a Ray cluster: the names of the nodes, by their machine's address
     impact: Impact | None = None  # None: not measured, as when nothing readable was recorded
-    lost_clients: tuple[LostClient, ...] = ()  # those that a lost host took with it; such a run passes nothing
+    lost_clients: tuple[LostClient, ...] = ()  # those that a lost host took with it
+    stopped: Stop | None = None  # None: `stop_when` did not end it
     metrics_version: int = 1  # of the definitions by which `metrics` were measured
 
     @property
@@ -233,6 +255,11 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     def state(self) -> Literal["complete", "failed", "interrupted"]:
         """How the run ended."""
         return "failed" if self.failed is not None else "interrupted" if self.interrupted else "complete"
+
+    @property
+    def why_partial(self) -> str:
+        """Why the run can break a limit, but meets none; empty if it is whole."""
+        return why_partial(self.lost_clients, self.stopped)
 
     @property
     def users(self) -> UserTimeline | None:

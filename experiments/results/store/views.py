@@ -27,6 +27,7 @@ RUNS = {
     "duration_s": Column("DOUBLE", "the planned duration"),
     "state": Column("VARCHAR", "complete, running, cut off, interrupted or failed"),
     "ok": Column("BOOLEAN", "whether all checks and expectations held; NULL before the run was checked"),
+    "stopped": Column("BOOLEAN", "whether `stop_when` ended the run early"),
     "too_small": Column("BOOLEAN", "whether the machine was overloaded, so that scheduling delay distorts the metrics"),
     "commit": Column("VARCHAR", "splitbrain's git commit; ends in -dirty if the checkout had changes"),
     "digest": Column("VARCHAR", "a hash of the run's events, equal for identical runs; NULL on Ray"),

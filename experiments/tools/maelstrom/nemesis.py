@@ -17,9 +17,13 @@ SMALLEST_RING = 4  # with fewer servers, each one's majority includes all others
 def nemesis_steps(
     nemeses: Sequence[str], *, seed: int, servers: int, duration_ns: int, interval_ns: int
 ) -> list[dict[str, Any]]:
-    """The steps of these nemeses in order of time. `interval_ns` is the mean time between a start and a stop."""
+    """The steps of these nemeses in order of time. `interval_ns` is the mean time between a start and a stop.
+
+    None of them must be tested: a drawn length may be too short to meet a request, and another nemesis may have taken
+    servers down already.
+    """
     timed = [
-        (at_ns, {"at": duration_text(at_ns), **fault, "for": duration_text(for_ns)})
+        (at_ns, {"at": duration_text(at_ns), **fault, "for": duration_text(for_ns), "allow_empty": True})
         for name in nemeses
         for at_ns, for_ns in _periods(stream(seed, "nemesis", name), duration_ns, interval_ns)
         if (fault := _fault(name, servers, stream(seed, "nemesis", name, at_ns)))
@@ -44,8 +48,7 @@ def _fault(name: str, servers: int, rng: Random) -> dict[str, Any] | None:
     """One fault of a nemesis; None for a partition of a single server."""
     if name not in PARTITIONS:
         targets = ("random", "random majority", "all", *(("random minority",) if servers > 2 else ()))
-        # Another nemesis may have taken servers down already.
-        return {name: {"nodes": rng.choice(targets)}, "max_affected": MINORITY, "allow_empty": True}
+        return {name: {"nodes": rng.choice(targets)}, "max_affected": MINORITY}
     if servers == 1:
         return None
     if name == "one-way":

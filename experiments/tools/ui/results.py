@@ -23,9 +23,10 @@ def result_text(result: str) -> str:
 
 
 def reason_of(entry: Entry) -> str:
-    """The checks and expectations that did not pass."""
+    """Whether `stop_when` ended the run, and the checks and expectations that did not pass."""
     outcomes = (entry.verdicts | entry.unmet).items()
-    return ", ".join(f"{name} {'is unknown' if valid else 'failed'}" for name, valid in outcomes if valid is not True)
+    reasons = [f"{name} {'is unknown' if valid else 'failed'}" for name, valid in outcomes if valid is not True]
+    return ", ".join(["stop_when ended it", *reasons] if entry.stopped else reasons)
 
 
 def badge(result: str, text: str = "") -> Markup:

@@ -7,7 +7,6 @@ from types import MappingProxyType
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.results.judge import named_checkers
-from splitbrain.experiments.results.judge.lost_clients import loss_text
 from splitbrain.experiments.results.overview.broken import all_broken
 from splitbrain.experiments.results.overview.caveats import caveats, of_missing_values
 from splitbrain.experiments.results.overview.check_results import EXPECTED_FAILURE, checked_text
@@ -31,7 +30,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
         reason = "This run has not been checked. The report shows what it has recorded so far."
         return "unsure", stored.state.capitalize(), reason
     if summary.failed is not None:
-        return "bad", "Failed", f"The fabric failed: {summary.failed}"
+        return "bad", "Failed", f"An error ended the run: {summary.failed}"
     if summary.interrupted:
         return "unsure", "Interrupted", "The run was interrupted before its end. The report shows what it has recorded."
     counted = _counted(stored, summary)
@@ -80,8 +79,8 @@ def outcome(stored: StoredRun) -> Markup:
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
     elif any(failure.outcome == EXPECTED_FAILURE for failure in broken):
         state, sign, words = "unsure", SIGNS["bad"], EXPECTED_FAILURE.capitalize()
-    if summary.lost_clients:
-        words = f"{words} ({loss_text(summary.lost_clients)})"
+    if summary.why_partial:
+        words = f"{words} ({summary.why_partial})"
     if untested := summary.steps_called_untested:
         state, words = "unsure" if state == "ok" else state, f"{words}, {counted(len(untested), 'step')} not tested"
     reasons: list[Child] = [

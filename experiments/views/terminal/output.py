@@ -24,6 +24,7 @@ from splitbrain.cluster.failures import FabricError, OutsideWrite
 from splitbrain.cluster.whole_files import STANDARD_OUTPUT
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.catalogue import experiment_file, names_of_experiments
+from splitbrain.experiments.define.spec.problem import problem_text
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.errors import is_interrupt, is_out_of_memory, suspecting_damage
 from splitbrain.experiments.text.bad_request import BadRequest
@@ -222,9 +223,8 @@ def refusal(messages: Sequence[str], *, problems: Sequence[Problem] = (), code: 
 
 
 def text(problem: Problem) -> str:
-    """A problem as editors and compilers write it: `file:line: path: message`."""
-    where = f"{problem.file}:{problem.line}" if problem.line else problem.file
-    return one_line(": ".join(str(part) for part in (where, problem.path, problem.message) if part))
+    """A problem in one printable line."""
+    return one_line(problem_text(problem))
 
 
 def run_label(state: str, *, ok: bool | None) -> str:

@@ -58,6 +58,7 @@ from splitbrain.experiments.results.store.what_ran import Runs, what_ran
 from splitbrain.experiments.text.amounts import PRECISE, share_text
 from splitbrain.experiments.text.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.text.plurals import counted
+from splitbrain.experiments.text.printable import printable
 from splitbrain.experiments.text.short_path import near
 from splitbrain.experiments.views.overview.claim_words import (
     measured_text,
@@ -93,6 +94,8 @@ def run_view(out: Console, path: Path, run: Run, *, periods: PeriodsView, series
     """Print the results of a run, except the list of its metrics."""
     plan, summary = run
     out.print(_headline(plan, summary), soft_wrap=True)
+    if summary.failed is not None:
+        out.print(Text(printable(summary.failed), style=RED), soft_wrap=True)
     print_what_ran(out, [(plan, summary)])
     out.print()
     print_strips(out, {"": [run]}, series)

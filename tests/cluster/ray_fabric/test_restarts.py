@@ -5,6 +5,7 @@ import time
 import pytest
 from support.command import splitbrain
 from support.fabrics.stage import Stage, crash, step
+from support.stopped_runs import is_only_stopped
 from support.stores.listing import runs
 
 from splitbrain.actors.settings import MS, SECOND
@@ -139,8 +140,9 @@ def test_the_outage_of_a_host_that_exits_ends_when_its_node_runs(tmp_path):
     (tmp_path / "exits.py").write_text(EXITS_ONCE.format(mark=str(tmp_path / "mark")))
     (tmp_path / "lost.yaml").write_text(LOST_ONCE)
     done = splitbrain("run", tmp_path / "lost.yaml", "--fabric", "ray", store=tmp_path / "runs")
-    assert done.code == 0, done.err
-    recording = recording_of(runs(tmp_path / "runs")[0])
+    (run,) = runs(tmp_path / "runs")
+    assert is_only_stopped(run.summary), done.err
+    recording = recording_of(run)
     (outage,) = recording.faults
     (restart,) = (one for one in recording.events if isinstance(one.event, NodeStarted) and one.event.incarnation)
     assert outage.injected_ns < restart.time_ns <= outage.healed_ns

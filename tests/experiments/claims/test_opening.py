@@ -34,7 +34,7 @@ def run():
         verdicts = {name: SimpleNamespace(valid=valid) for name, valid in checks.items()}
         metrics = {} if value is None else {METRIC: value}
         return replace(plan, variant=variant), SimpleNamespace(
-            metrics=metrics, too_small=False, verdicts=verdicts, lost_clients=()
+            metrics=metrics, too_small=False, verdicts=verdicts, why_partial=""
         )
 
     return made

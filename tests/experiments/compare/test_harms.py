@@ -85,7 +85,7 @@ def test_the_usual_numbers_are_shown_without_a_change(runs):
 def test_too_few_requests_leave_the_gate_undecided(runs):
     rare = {"register": {"rate": "0.3/s"}}
     variants = {"three": {}, "five": {"cluster.nodes": 5}}
-    chaos = [{"at": "4s", "for": "2s", "crash": {"nodes": "n1"}}]
+    chaos = [{"at": "4s", "for": "2s", "crash": {"nodes": "n1"}, "allow_empty": True}]
     comparison, gate = compared(by_point(runs(system="dynamo", workload=rare, chaos=chaos, variants=variants)))
     assert (gate.outcome, gate.ok, gate.reason.partition(". Also")[0]) == ("undecided", False, FEW_REQUESTS)
     assert FEW_REQUESTS in verdict_sentences(comparison)[-1].lower()
@@ -165,7 +165,7 @@ def test_the_table_of_twelve_sides_fits_one_screen(runs):
     out = screen(compare_sides(sides, with_shift=False))
     lines, table = out.splitlines(), out.partition("whole runs\n")[2]
     assert len(table.splitlines()) <= 40, out
-    assert [line.split()[0] for line in table.splitlines()[1:13]] == [f"{2**power}ms" for power in range(12)], out
+    assert re.findall(r"^\d+ms", table, re.MULTILINE) == [f"{2**power}ms" for power in range(12)], out
     assert max(map(len, lines)) <= 80
 
 

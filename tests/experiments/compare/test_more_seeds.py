@@ -51,7 +51,7 @@ system: dynamo
 workload: {register: {rate: 5/s}}
 duration: 2s
 repeat: 2
-chaos: [{at: 1s, one_of: [{pause: n1, for: 100ms}, {crash: n2, for: 100ms}]}]
+chaos: [{at: 1s, one_of: [{pause: n1, for: 1s}, {crash: n2, for: 1s}]}]
 """
 
 

@@ -5,12 +5,12 @@ from msgspec.structs import replace
 from support.stores.compared_runs import stored
 
 from splitbrain.experiments.compare.answer.doubts import DUE_TO_LAG
-from splitbrain.experiments.compare.answer.gaps import late_machine, lost_clients, missing_checks
+from splitbrain.experiments.compare.answer.gaps import late_machine, missing_checks, partial_runs
 from splitbrain.experiments.compare.answer.notes import limits_of, notes_on_small_machines
 from splitbrain.experiments.compare.comparison import JudgedRow
 from splitbrain.experiments.compare.sides.pairing import ComparableSide, Matched, Side
 from splitbrain.experiments.results.judge.judge import CLIENTS
-from splitbrain.experiments.results.store.summary import LostClient
+from splitbrain.experiments.results.store.summary import LostClient, Stop
 
 
 def sides_of(*runs_of_sides):
@@ -82,7 +82,12 @@ def test_one_late_run_is_a_gap_and_so_is_a_change_that_lag_explains(too_small, e
 
 def test_one_run_that_lost_clients_is_a_gap():
     sides = sides_of([stored()], [stored(), stored(lost_clients=(LostClient(node="c1", region="eu", time_ns=0),))])
-    assert list(lost_clients(sides)) == ["new lost clients with a worker process; run it again"]
+    assert list(partial_runs(sides)) == ["new lost clients with a worker process; run it again"]
+
+
+def test_so_is_one_that_was_stopped():
+    sides = sides_of([stored()], [stored(), stored(stopped=Stop(condition="failed > 5", time_ns=0))])
+    assert ["stop_when" in line for line in partial_runs(sides)] == [True]
 
 
 @pytest.mark.parametrize(

@@ -11,4 +11,4 @@ def test_a_mix_must_inject_some_fault(tmp_path, duration, is_ok):
     (run,) = splitbrain.run(file | {"duration": duration, "chaos": "clock-storm"}, store=tmp_path).runs
     assert (run.ok, run.metrics["faults_injected"] > 0) == (is_ok, is_ok)
     if not is_ok:
-        assert run.stored.summary.beside_harms.verdicts["schedule"].reason.endswith("injected; raise duration")
+        assert run.stored.summary.beside_harms.verdicts["schedule"].reason.endswith("tested; raise duration")

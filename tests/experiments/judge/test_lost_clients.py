@@ -109,7 +109,7 @@ def test_a_line_about_several_runs_gets_no_pass_from_one_that_lost_clients(tmp_p
     runs = [(plan, summary(metrics={"ok": 5}, lost_clients=LOST if plan.variant == "a" else ())) for plan in plans]
     (result,) = judge_group(runs)
     assert result.holds == holds
-    assert result.reason == ("it depends on a run with clients lost at 0.2 s" if holds == "unknown" else msgspec.UNSET)
+    assert "clients lost at 0.2 s" in result.reason if holds == "unknown" else result.reason is msgspec.UNSET
 
 
 @pytest.mark.parametrize(("figure", "verdict"), [(5, "unjudged"), (50, "disagrees")])

@@ -50,7 +50,7 @@ UNTESTED = [
     ([{"at": "1s", "crash": "all"}, {"at": "2s", "pause": "leader"}], "hit nobody", "allow_empty"),
     ([{"every": "1500ms", "count": 5, **PAUSE}], "never reached", "2 of 5 times"),
     ([{"when": "term > 99", "sequence": [PAUSE]}], "never reached", "never seen: term > 99"),
-    ([{"name": "late", "at": "3800ms", **PAUSE}, {"after": "late", **PAUSE}], "never reached", "longer duration"),
+    ([{"name": "late", "at": "3400ms", **PAUSE}, {"after": "late", **PAUSE}], "never reached", "longer duration"),
     ({"steady_state": {"condition": "term > 99"}, "steps": [DOWN]}, "never reached", "term > 99"),
     ([{"at": "1s", "rolling_restart": {"nodes": "all"}}], "never reached", "2 of 3 servers"),
     ([DOWN, {"at": "2s", "transfer": {"to": "n3"}}], "skipped", "the command"),
@@ -66,7 +66,7 @@ UNTESTED = [
     ([DOWN, LATE | {"one_of": [{"wait": "1s"}, PAUSE]}], "never reached", "longer duration"),
     ([DOWN, LATE | {"probability": "50%", **PAUSE}], "never reached", "longer duration"),
     ([DOWN, {"when": "term > 99", "one_of": [PAUSE]}], "never reached", "never seen"),
-    ([{"at": "3800ms", "one_of": [{"sequence": [PAUSE, PAUSE]}]}], "never reached", "longer duration"),
+    ([{"at": "3400ms", "one_of": [{"sequence": [PAUSE, PAUSE]}]}], "never reached", "longer duration"),
     ([DOWN, {"at": "2s", "probability": "0%", **PAUSE}], "skipped", "allow_empty"),
     ([DOWN, {"random": {"between": "1h"}, **PAUSE}], "never reached", "shorter between"),
 ]

@@ -244,7 +244,7 @@ def test_a_stop_condition_begins_the_phase_early(file: Path) -> None:
     added = ordinary_operations(recording)
     assert max(add.invoke_ns for add in added) <= SECOND
     assert judged.metrics["throughput_ops_s"] == sum((add.return_ns or SECOND) < SECOND for add in added)
-    assert valid(judged) == {True}
+    assert [name for name, verdict in judged.verdicts.items() if verdict.valid is not True] == ["schedule"]
 
 
 def test_a_server_that_a_lasting_rollout_has_stopped_runs_again() -> None:

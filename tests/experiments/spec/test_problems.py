@@ -333,7 +333,6 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
 @pytest.mark.parametrize(
     ("changes", "path", "says"),
     [
-        ({"chaos": "[{at: 8s, crash: {nodes: n1}, for: 5s}]"}, "chaos[0].for", "the run ends first"),
         ({"chaos": "[{every: 2s, crash: {nodes: n1}, for: 3s}]"}, "chaos[0].for", "before it has healed"),
         (
             {"chaos": "[{name: a, at: 1s, crash: {nodes: n1}}, {after: a, pause: {nodes: n2}, for: 1s}]"},

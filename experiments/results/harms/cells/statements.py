@@ -64,7 +64,7 @@ def problems(runs: Sequence[Run]) -> list[Statement]:
 def _problem(summary: Summary) -> str:
     """Why a run's harms can't be trusted; empty if they can."""
     if summary.state == "failed":
-        return "the fabric failed"
+        return "an error ended the run"
     if summary.state != "complete":
         return summary.state
     return "" if summary.impact else "no history"
