@@ -27,9 +27,6 @@ def tip_command(plans: Sequence[Plan], file: str, sets: Mapping[str, str]) -> st
     """
     if any(plan.scenario or not is_repeatable(plan) for plan in plans) or not any(map(objectives_of, plans)):
         return ""
-    # A step that begins after the run has no room for any length.
-    if any((step.at_ns or 0) >= plan.duration_ns for plan in plans for step in plan.chaos):
-        return ""
     try:
         designs = list(combinations(read_extended(experiment_file(Path(file))), sets))
     except InvalidFile:  # it was edited or removed during the runs

@@ -88,6 +88,20 @@ def test_what_can_not_be_searched_is_refused_with_a_remedy(tmp_path, text, optio
     assert says in refused(splitbrain("tip", write(tmp_path, text, "queue.yaml"), *options, store=tmp_path / "s"))
 
 
+@pytest.mark.costly
+@pytest.mark.parametrize(
+    "steps",
+    [
+        "[{at: 1s, for: 1s, rolling_restart: {nodes: all, down: 2s}}]",
+        "[{at: 800ms, crash: n1}, {at: 1s, for: 1s, crash: n1}]",
+    ],
+)
+def test_a_trigger_that_is_not_tested_does_not_count_as_survived(tmp_path, steps):
+    text = "name: x\ncluster: {nodes: 3}\nsystem: raft\nworkload: {register: {rate: 20/s, timeout: 200ms}}\n"
+    file = write(tmp_path, f"{text}duration: 3s\nwarm_up: 500ms\nchaos: {steps}\n")
+    assert "was not tested" in refused(splitbrain("tip", file, "--seeds", 1, store=tmp_path / "s"))
+
+
 @pytest.fixture
 def ray_simulated(monkeypatch):
     """What is meant for Ray runs on the simulator, which a test has time for."""

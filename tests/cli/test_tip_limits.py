@@ -43,16 +43,65 @@ def test_the_hint_of_a_run_leads_to_a_table_and_its_command_to_the_failure(tmp_p
     assert "breaking point" not in failed.out
 
 
-def test_a_step_that_is_not_tested_is_named(tmp_path):
-    steps = "[{sequence: [{pause: {nodes: n1}, for: 200ms}, {wait: 1s}, {crash: {nodes: n1}, for: 1ms}], at: 500ms}]"
-    file = write(tmp_path, OUTAGE.replace("80%", "1%"))
-    said = splitbrain("tip", file, "--by", "expect", "--set", f"chaos={steps}", "--json", store=tmp_path / "s")
+def limit_of(folder, text, *options):
+    """The exit code, and the JSON of the only design."""
+    said = splitbrain("tip", write(folder, text), "--by", "expect", *options, "--json", store=folder / "s")
     (limit,) = said.document["limits"]
-    assert said.document["trigger"] == "chaos.0.sequence.0.for"
-    assert re.match("crash.* was not tested", limit["expectation"])
+    return said.code, limit
 
 
-def test_a_size_on_each_side_of_the_breaking_point_is_run_on_ray(tmp_path, monkeypatch):
+def test_sizes_at_which_a_later_step_is_not_tested_are_skipped_and_the_step_is_named(tmp_path):
+    steps = "[{sequence: [{pause: {nodes: n1}, for: 200ms}, {wait: 1s}, {crash: {nodes: n1}, for: 200ms}], at: 500ms}]"
+    file = write(tmp_path, OUTAGE.replace("80%", "1%").replace("20/s", "60/s"))
+    said = splitbrain("tip", file, "--by", "expect", "--set", f"chaos={steps}", store=tmp_path / "s")
+    assert said.code == 0
+    assert said.out.startswith("chaos.0.sequence.0.for")
+    assert re.search(r"unknown at .* 3s: crash", said.out)
+    assert re.fullmatch(r"outage +1\.3s +- +unknown", said.out.splitlines()[-1])
+
+
+@pytest.mark.parametrize("allowed", ["false", "true"])
+def test_a_fault_that_outlasts_the_run_neither_holds_nor_fails(tmp_path, allowed):
+    """The second step begins 1 s before the end."""
+    first = "{name: first, at: 1s, for: 1s, delay: {nodes: all, time: 1ms}}"
+    steps = f"[{first}, {{after: first, for: 200ms, pause: n1, allow_empty: {allowed}}}]"
+    options = ("--set", f"chaos={steps}", "--trigger", "chaos.1.for=200ms..3s")
+    code, limit = limit_of(tmp_path, OUTAGE.replace("80%", "10%"), *options)
+    assert (code, limit["holds_at"], limit["fails_at"], limit["tried"]["3s"]) == (0, "1s", None, "unknown")
+
+
+def test_a_fault_too_short_to_meet_a_request_is_skipped(tmp_path):
+    text = OUTAGE.replace("availability >= 80%", '"availability[during=pause] >= 0%"')
+    code, limit = limit_of(tmp_path, text, "--trigger", "chaos.0.for=100us..1s")
+    assert (code, limit["holds_at"], limit["fails_at"], limit["tried"]["100us"]) == (0, "1s", None, "unknown")
+
+
+def test_a_partial_loss_is_found_although_a_total_one_is_survived(tmp_path):
+    """A leader that loses all messages is replaced, but one that loses most of them stays."""
+    text = """\
+name: grey
+cluster: {nodes: 3}
+system: {raft: {first_leader: n1, election_timeout: 1s..1200ms, pre_vote: true, check_quorum: true}}
+workload: {register: {rate: 30/s, timeout: 500ms}}
+duration: 12s
+warm_up: 1s
+chaos: [{at: 2s, for: 10s, loss: {nodes: n1, peers: [n2, n3], share: 100%}}]
+expect: [availability >= 55%]
+"""
+    _, limit = limit_of(tmp_path, text, "--trigger", "chaos.0.loss.share=70%..100%")
+    assert limit["tried"]["100%"] == "holds"
+    assert limit["fails_at"] is not None
+
+
+def test_the_exit_code_is_1_if_the_mildest_size_fails(tmp_path):
+    code, limit = limit_of(tmp_path, OUTAGE, "--trigger", "chaos.0.for=1500ms..2s")
+    assert (code, limit["holds_at"], limit["fails_at"]) == (1, None, "1.5s")
+
+
+@pytest.mark.parametrize(("limit", "results"), [("80%", [True, False]), ("40%", [True, False]), ("1%", [True, True])])
+def test_a_size_that_ran_in_full_on_each_side_of_the_breaking_point_is_run_on_ray(
+    tmp_path, monkeypatch, limit, results
+):
     def run_batch(batch, watch):
         plans = [msgspec.structs.replace(plan, fabric="sim") for plan in batch.plans]
         return batches.run_batch(msgspec.structs.replace(batch, plans=plans), watch)
@@ -60,9 +109,12 @@ def test_a_size_on_each_side_of_the_breaking_point_is_run_on_ray(tmp_path, monke
     opened = []
     monkeypatch.setattr(confirm, "run_batch", run_batch)
     monkeypatch.setattr("webbrowser.open", opened.append)
-    said = splitbrain("tip", write(tmp_path, OUTAGE), *BY_EXPECT, "--confirm", "--open", "--json", store=tmp_path / "s")
+    file, options = write(tmp_path, OUTAGE.replace("80%", limit)), ("--trigger", "chaos.0.for=200ms..3s", "--confirm")
+    said = splitbrain("tip", file, "--by", "expect", *options, "--open", "--json", store=tmp_path / "s")
     assert said.code == 0
-    assert [(run["simulated"], run["on_ray"]) for run in said.document["confirmed"]] == [(True, True), (False, False)]
+    confirmed, sizes = said.document["confirmed"], said.document["sizes"]
+    assert [run["simulated"] for run in confirmed] == [run["on_ray"] for run in confirmed] == results
+    assert sizes.index(confirmed[-1]["size"]) <= sizes.index("2.4s"), "the run ends 2.5 s after the fault begins"
     assert opened == [Path(said.document["page"]).as_uri()]
 
 

@@ -105,9 +105,11 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     separately, and the output names the change that moves the tipping point most. The result holds only for the sizes,
     seeds and durations that were run.
 
-    With --by expect it finds each design's breaking point: the size at which `splitbrain run` of that design is no
-    longer ok, and what fails there. The trigger is a number in a fault or a workload, by default the length of the
-    longest fault. Without a range, sizes above the file's are tried too.
+    With --by expect it finds each design's breaking point: the size at which `splitbrain run` of that design
+    fails, and what fails there. The trigger is a number in a fault or a workload, by default the length of the longest
+    fault. Without a range, sizes above the file's are tried too. Sizes whose result is unknown are skipped.
+
+    The exit code is 1 if a design fails at the mildest size.
 
     \b
     splitbrain tip tipping-point
@@ -152,7 +154,7 @@ def _by_recovery(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
         for line in _next_steps(commands.values(), page):
             out.print(line, soft_wrap=True)
 
-    return Answer(_document(outcome) | {"page": str(page)} | confirmed.document(), view, confirmed.code)
+    return Answer(_document(outcome) | {"page": str(page)} | confirmed.document(), view, confirmed.code(outcome.ok))
 
 
 def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Answer:
@@ -166,10 +168,10 @@ def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Ans
     if options["confirm"]:
         from splitbrain.experiments.tools.capacity.tip.limits.confirm import confirm  # lazy: only --confirm needs it
 
-        confirmed = _on_ray(partial(confirm, search, store, design=chosen, place=limit.place))
+        confirmed = _on_ray(partial(confirm, search, store, design=chosen, limit=limit))
     commands = {}
-    if limit.fails_at is not None:
-        commands[f"Run {limit.design} where it fails"] = search.run_command(chosen, limit.place)
+    if limit.failing is not None:
+        commands[f"Run {limit.design} where it fails"] = search.run_command(chosen, limit.failing)
     name = re.sub(r"[^\w.-]+", "-", f"tip-{found.experiment}.{found.trigger}")  # each trigger keeps its page
     page = _written(limits_page(found, commands), store / f"{name}.html", show=options["show"])
     lines = [
@@ -177,7 +179,7 @@ def _by_expectations(file: Path, store: Path, options: Mapping[str, Any]) -> Ans
         *_next_steps(commands.values(), page),
     ]
     document = limits_document(found) | {"page": str(page)} | confirmed.document()
-    return Answer(document, partial(print_limits, found=found, more=lines), confirmed.code)
+    return Answer(document, partial(print_limits, found=found, more=lines), confirmed.code(found.ok))
 
 
 def _found(search: TippingSearch | LimitSearch, progress: Progress, *, every_size: bool) -> Any:
@@ -196,11 +198,11 @@ class Confirmed(NamedTuple):
     runs: Sequence[Confirmation] = ()
     error: str | None = None  # why the fabric failed
 
-    @property
-    def code(self) -> int:
+    def code(self, is_search_ok: bool) -> int:
+        """The exit code of the command."""
         if self.error is not None:
             return FABRIC_FAILED
-        return OK if all(run.on_ray == run.simulated for run in self.runs) else NOT_OK
+        return OK if is_search_ok and all(run.on_ray == run.simulated for run in self.runs) else NOT_OK
 
     def document(self) -> dict[str, Any]:
         failed = {} if self.error is None else {"error": self.error}
@@ -210,7 +212,8 @@ class Confirmed(NamedTuple):
         """A line for each run, with one of these clauses before its size."""
         for run in self.runs:
             word = "as" if run.on_ray == run.simulated else "unlike"
-            yield f"on Ray {passes if run.on_ray else fails} {run.size}, {word} on the simulator: {run.run}"
+            clause = {True: passes, False: fails, None: "the result is unknown at"}[run.on_ray]
+            yield f"on Ray {clause} {run.size}, {word} on the simulator: {run.run}"
 
 
 def _on_ray(confirm: Callable[[], list[Confirmation]]) -> Confirmed:

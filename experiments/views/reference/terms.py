@@ -182,7 +182,7 @@ TERMS: dict[str, str] = {
     "holds-at": (
         "The worst size of a trigger before a design's breaking point. At this size, the runs of all seeds are ok."
     ),
-    "fails-at": "A design's breaking point: the mildest size of a trigger found at which `splitbrain run` is not ok.",
+    "fails-at": "A design's breaking point: the mildest size of a trigger found at which `splitbrain run` fails.",
     "what-fails-first": "The expectations and checks that a design misses at its breaking point.",
     "longest-runs": (
         "The duration of the longest runs of a search for a tipping point. The search cannot see a later recovery."

@@ -8,17 +8,19 @@ from hypothesis import given
 from hypothesis import strategies as st
 from support.command import write
 
+from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.results.store.summary import SCHEDULE, Expected, Summary
 from splitbrain.experiments.run.request import Changes, load_changed, overrides
 from splitbrain.experiments.run.tip_hint import tip_command
 from splitbrain.experiments.text.bad_request import BadRequest
-from splitbrain.experiments.tools.capacity.tip.limits.breaking import LimitSearch, first_failure
+from splitbrain.experiments.tools.capacity.tip.limits.breaking import LimitSearch
 from splitbrain.experiments.tools.capacity.tip.limits.designs import DesignFile
+from splitbrain.experiments.tools.capacity.tip.limits.order import next_index
 from splitbrain.experiments.tools.capacity.tip.limits.outcome import Limit, Limits
 from splitbrain.experiments.tools.capacity.tip.limits.page import limits_page
 from splitbrain.experiments.tools.capacity.tip.limits.ranges import size_of, sizes_between
-from splitbrain.experiments.tools.capacity.tip.limits.runs import Miss, RunResult, misses_of
+from splitbrain.experiments.tools.capacity.tip.limits.runs import Miss, SizeResult, size_result
 from splitbrain.experiments.tools.capacity.tip.limits.trigger import Trigger
-from splitbrain.experiments.tools.capacity.tip.search import in_lockstep
 
 FILE = """\
 name: x
@@ -62,7 +64,7 @@ def test_counts_are_whole_and_units_are_converted():
 @pytest.mark.parametrize(
     ("trigger", "path", "ends"),
     [
-        (None, "chaos.1.for", ("20ms", "6s")),
+        (None, "chaos.1.for", ("20ms", "10s")),
         ("chaos[0].loss.share", "chaos.0.loss.share", ("0.05%", "100%")),
         ("workload.kv.rate", "workload.register.rate", ("2/s", "200/s")),
         ("chaos.2.surge.factor", "chaos.2.surge.factor", ("1", "20")),
@@ -84,7 +86,6 @@ def test_only_what_must_be_whole_is_a_count(tmp_path):
 @pytest.mark.parametrize(
     ("trigger", "text", "says"),
     [
-        ("chaos.1.for=1s..8s", FILE, "end the range at 6s, or add --set duration=12s"),
         ("chaos.1.for=0s..1s", FILE, "0s is not accepted there: a fault that lasts no time"),
         ("chaos.1.for=1s", FILE, "write a range from the mildest size to the worst"),
         ("chaos.1.for=1s..5%", FILE, "write both ends in the same unit"),
@@ -139,48 +140,134 @@ def test_the_seeds_are_those_of_the_file_unless_their_number_is_given(tmp_path, 
     assert search_of(tmp_path, None, FILE + more, seeds=seeds).seeds == meant
 
 
-@given(st.lists(st.booleans(), min_size=2, max_size=70), st.integers(0, 69))
-def test_in_any_order_the_point_fails_and_all_that_was_tried_below_it_holds(fails, in_file):
-    in_file, tried = in_file % len(fails), set()
-
-    def failing(indexes):
-        tried.update(indexes.values())
-        return {key: fails[index] for key, index in indexes.items()}
-
-    point = in_lockstep({0: first_failure(Trigger("", ("",) * len(fails), in_file))}, failing)[0]
-    assert point == min((index for index in tried if fails[index]), default=len(fails))
-    assert {0, in_file, max(0, point - 1)} <= tried
+def searched(results, sizes=None, **trigger):
+    """The limit that a search finds, if each size has the given result."""
+    sizes = tuple(sizes or (f"{index + 1}ms" for index in range(len(results))))
+    tried = {}
+    while (index := next_index(Trigger("", sizes, **{"in_file": None} | trigger), tried)) is not None:
+        assert index not in tried
+        tried[index] = results[index]
+    return Limit("", sizes, {index: SizeResult(holds) for index, holds in tried.items()})
 
 
-def test_a_load_that_holds_in_the_file_is_searched_only_upwards():
-    fails = [True, False, False, False, True]
-    trigger = Trigger("", ("",) * len(fails), 2, starts_in_file=True)
-    assert in_lockstep({0: first_failure(trigger)}, lambda indexes: {0: fails[indexes[0]]}) == {0: 4}
+@given(st.lists(st.sampled_from([True, False, "unknown"]), min_size=2, max_size=70), st.integers(0, 69))
+def test_in_any_order_only_unknown_sizes_are_tried_between_the_two_that_are_reported(results, in_file):
+    in_file %= len(results)
+    limit = searched(results, in_file=in_file)
+    assert {0, in_file} <= limit.tried.keys()
+    end = len(results) if limit.failing is None else limit.failing
+    assert limit.failing is None or results[limit.failing] is False
+    assert limit.holding is None or results[limit.holding] is True
+    for index in limit.tried:
+        if index < end:
+            is_between = limit.holding is None or index > limit.holding
+            assert results[index] == "unknown" if is_between else results[index] is not False
+    assert max(0, end - 1) in limit.tried
+
+
+@given(st.integers(0, 25), st.integers(9, 25), st.integers(0, 25), st.integers(9, 25), st.integers(0, 25))
+def test_unknown_sizes_on_any_side_hide_neither_end_of_the_breaking_point(before, holding, between, failing, after):
+    unknown = ["unknown"]
+    limit = searched(unknown * before + [True] * holding + unknown * between + [False] * failing + unknown * after)
+    assert (limit.holding, limit.failing) == (before + holding - 1, before + holding + between)
+
+
+@given(st.integers(10, 95))
+def test_shares_that_fail_over_five_points_are_found_though_a_total_loss_holds(least):
+    sizes = texts("0.1%", "100%")
+    results = [not least <= float(size[:-1]) < least + 5 for size in sizes]
+    assert searched(results, sizes).failing == results.index(False)
+
+
+@pytest.mark.parametrize(
+    ("results", "failing"), [([False, True, True, True, False], 4), ([True, False, "unknown", False, False], 1)]
+)
+def test_a_load_is_searched_below_the_files_only_if_it_does_not_hold_there(results, failing):
+    assert searched(results, in_file=2, starts_in_file=True).failing == failing
+
+
+def result_of_summaries(search, *runs):
+    """The result of the mildest size, if the summaries of its seeds have these fields."""
+    named = {"run": "", "dir": "", "experiment": "x", "variant": None, "fabric": "sim", "params": {}, "digest": None}
+    results = [
+        question.result_of(Summary(**named, seed=question.plan.seed, **fields))
+        for question, fields in zip(search.questions(0, 0), runs, strict=True)
+    ]
+    return size_result(search.plans(0, 0), results)
 
 
 @pytest.mark.parametrize(("availabilities", "holds"), [((1, 0.5, 1), True), ((1, 0.5, 0.5), False)])
 def test_a_line_on_a_share_of_the_runs_is_judged_by_all_seeds(tmp_path, availabilities, holds):
-    text = FILE.replace("90%", "90% in 60% of runs") + "repeat: 3"
-    plans = search_of(tmp_path, None, text).plans(0, 0)
-    misses = misses_of(plans, [RunResult((), {"availability": value}) for value in availabilities])
-    assert misses == (() if holds else (Miss("availability >= 90% in 60% of runs"),))
+    search = search_of(tmp_path, None, FILE.replace("90%", "90% in 60% of runs") + "repeat: 3")
+    result = result_of_summaries(
+        search, *({"ok": True, "metrics": {"availability": value}} for value in availabilities)
+    )
+    assert result == SizeResult(holds, () if holds else (Miss("availability >= 90% in 60% of runs"),))
+
+
+MET = {"ok": True}
+MISSED = {"expect": (Expected(text="availability >= 90%", holds=False),)}
+UNDECIDED = {"expect": (Expected(text="availability >= 90%", holds="unknown"),)}
+CUT_SHORT = {"verdicts": {SCHEDULE: Verdict(valid="unknown", checked=1, reason="the run ended first")}}
+
+
+@pytest.mark.parametrize(
+    ("runs", "holds"),
+    [
+        ((MET, MET), True),
+        ((MET, MISSED), False),
+        ((UNDECIDED, MISSED), False),
+        ((MET, UNDECIDED), "unknown"),
+        ((MET, CUT_SHORT), "unknown"),
+        ((MISSED, MISSED | CUT_SHORT), "unknown"),
+    ],
+)
+def test_a_size_fails_only_if_it_ran_in_full_and_something_is_known_to_be_missed(tmp_path, runs, holds):
+    assert result_of_summaries(search_of(tmp_path, None, seeds=2), *runs).holds == holds
+
+
+@pytest.mark.parametrize(
+    ("trigger", "places"),
+    [
+        ("chaos.1.sequence.1.for", ("1.1",)),
+        ("chaos.1.at", ("1", "1.0", "1.1")),
+        ("chaos.0.for", ("0",)),
+        ("workload.register.rate", ()),
+    ],
+)
+def test_a_trigger_varies_its_step_and_those_within(tmp_path, trigger, places):
+    block = "{at: 4s, sequence: [{pause: n1, for: 1s}, {pause: n2, for: 1s}]}"
+    text = FILE.replace("{name: down, at: 4s, for: 2s, crash: {nodes: n1}}", block)
+    assert search_of(tmp_path, trigger, text).questions(0, 0)[0].places == places
 
 
 def test_each_kind_of_result_has_its_words_on_the_screen_and_the_page():
-    sizes, miss, markup = ("1s", "2s", "3s"), (Miss("failed <= 0"),), "<script>alert(1)</script>"
+    sizes, markup = ("1s", "2s", "3s"), "<script>alert(1)</script>"
+    holds, unknown = SizeResult(True), SizeResult("unknown", why_unknown="the run ended")
+    fails = SizeResult(False, (Miss("failed <= 0"), Miss("linearizable", is_unknown=True)))
     limits = (
-        Limit("between", sizes, {0: (), 1: miss}),
-        Limit("never", sizes, {0: (), 2: ()}),
-        Limit(markup, sizes, {0: (Miss("linearizable", is_unknown=True),), 1: ()}),
+        Limit("between", sizes, {0: holds, 1: fails}),
+        Limit("never", sizes, {0: unknown, 1: holds, 2: holds}),
+        Limit("short", sizes, {0: holds, 1: unknown, 2: unknown}),
+        Limit(markup, sizes, {0: fails, 1: holds}),
+        Limit("first known", sizes, {0: unknown, 1: fails}),
+        Limit("none known", sizes, {0: unknown, 2: unknown}),
     )
     assert [limit.row()[1:] for limit in limits] == [
-        ("1s", "2s", "failed <= 0"),
+        ("1s", "2s", "failed <= 0; linearizable (unknown)"),
         ("3s (the worst)", "-", "nothing"),
-        ("-", "1s (the mildest)", "linearizable (unknown)"),
+        ("1s", "-", "unknown"),
+        ("-", "1s (the mildest)", "failed <= 0; linearizable (unknown)"),
+        ("-", "2s", "failed <= 0; linearizable (unknown)"),
+        ("-", "-", "unknown"),
     ]
     found = Limits("x", "chaos.0.for", sizes, (1,), limits, runs=6)
+    assert [found._replace(limits=(limits[0], limit)).ok for limit in limits] == [True] * 3 + [False] * 3
     assert found.remarks() == [
-        f"{markup}: not monotonic, it holds again at 2s; to search from there: --trigger chaos.0.for=2s..3s"
+        "short: unknown at the sizes tried from 2s to 3s: the run ended",
+        f"{markup}: not monotonic, it holds again at 2s; to search from there: --trigger chaos.0.for=2s..3s",
+        "first known: unknown at 1s: the run ended",
+        "none known: unknown at the sizes tried from 1s to 3s: the run ended",
     ]
     page = limits_page(found, {}).html()
     assert "holds at 1s, fails at 2s" in page

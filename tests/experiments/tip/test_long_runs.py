@@ -29,8 +29,10 @@ def searched(folder, text, *options):
     """The file, and the result of its first case."""
     path = write(folder, text, "shop.yaml")
     said = splitbrain("tip", path, "--seeds", 1, *options, "--json", store=folder / "runs")
-    assert said.code == 0, said.err
-    return path, said.document["cases"][0]
+    case = said.document["cases"][0]
+    tips_at_once = case["tips_at"] == said.document["sizes"][0] and not case["is_late"]
+    assert said.code == (1 if case["is_down"] or tips_at_once else 0), said.err
+    return path, case
 
 
 def availability(folder, *words):

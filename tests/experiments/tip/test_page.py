@@ -29,6 +29,12 @@ NONE, LATE, DOWN, WORSE = (
 )  # fmt: skip
 
 
+def test_a_search_is_not_ok_if_a_case_is_down_or_tips_at_the_smallest_size():
+    assert outcome(BASE, NONE, LATE, case("late at once", 0, 0, 0, is_late=True)).ok
+    assert not outcome(BASE, DOWN).ok
+    assert not outcome(BASE, WORSE).ok
+
+
 def test_the_map_has_the_worst_sign_of_each_size_that_was_tried():
     found = outcome(BASE, NONE, LATE, DOWN)
     assert [map_line(found, one) for one in found.cases] == ["·███·", "    ·", "  ·▒▒", "     "]

@@ -25,7 +25,7 @@ class Confirmation(NamedTuple):
 
     size: str
     simulated: bool  # in a run of the file's duration
-    on_ray: bool
+    on_ray: bool | None  # None: the result is unknown
     run: str  # the folder of the Ray run
 
 

@@ -94,6 +94,11 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     cases: tuple[CaseResult, ...]  # the first is the unchanged file
     runs: int  # the number of runs behind the result
 
+    @property
+    def ok(self) -> bool:
+        """Whether every case serves its clients without the trigger, and recovers from the smallest in every seed."""
+        return not any(case.is_down or case.worst().get(0) == GONE for case in self.cases)
+
     def size(self, place: int) -> str:
         """The size at an index, as text."""
         return self.sizes[place] if place < len(self.sizes) else "none found"

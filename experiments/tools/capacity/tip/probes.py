@@ -29,11 +29,14 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts, served
 from splitbrain.experiments.tools.capacity.tip.trigger import Window
+from splitbrain.experiments.tools.capacity.tip.varied_steps import records_of
 from splitbrain.experiments.tools.capacity.tip.workers import Workers
 
 K = TypeVar("K")
 ProbeResult: TypeAlias = dict[str, WorkloadCounts]
 FOLDER = "tips"
+NOT_AS_WRITTEN = ("skipped", "hit nobody", "never reached", "unable to hurt")
+"""The outcomes that a trigger must not have. It may lie in the warm-up, since only the time after it is measured."""
 
 
 class Question[A](Protocol):
@@ -62,6 +65,7 @@ class Probe(NamedTuple):
     plan: Plan
     stretch: Window
     trigger: str = ""  # the label of the step that must have been injected and healed before the stretch
+    place: str | None = None  # that of the step, if it must also have gone as written
 
     @property
     def name(self) -> str:
@@ -188,7 +192,7 @@ def _run_probe[A](probe: Question[A]) -> A:
 
 
 def _check_trigger(probe: Probe, recording: Recording) -> None:
-    """Raises BadRequest unless the trigger was injected, and was over when the measured stretch began."""
+    """Raises BadRequest unless the trigger was injected and tested, and was over when the measured stretch began."""
     run = f"in a run with seed {probe.plan.seed}"
     ends_ns = [recording.fault_end_ns(fault) for fault in recording.faults if fault.step == probe.trigger]
     if not ends_ns:
@@ -201,6 +205,11 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
             f"the trigger lasts until {max(ends_ns) / 1e9:g} s {run}, and recovery is measured from "
             f"{probe.stretch.since_ns / 1e9:g} s on; give the run more time: --set duration=..."
         )
+    if probe.place is None:
+        return
+    for record in records_of(probe.plan, recording):
+        if record.place == probe.place and record.is_untested and record.outcome in NOT_AS_WRITTEN:
+            raise BadRequest(f"the largest trigger was not tested {run}: {record.text}")
 
 
 def _read_cache[A](path: Path, answer_type: type[A]) -> dict[str, A]:

@@ -1,15 +1,17 @@
 """Searches for the first trigger size that tips, with as few runs as possible.
 
 Each search is a generator. It yields the index of a size to try, and is sent True if that size tips: the service does
-not recover from it, or misses an expectation. It returns the first index that tips, or the number of sizes if none
-does.
+not recover from it. It returns the first index that tips, or the number of sizes if none does.
 """
 
-from collections.abc import Callable, Generator, Iterable, Mapping
+from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import TypeAlias
+
+from splitbrain.experiments.tools.capacity.tip.sizes import is_share, split_size
 
 Search: TypeAlias = Generator[int, bool, int]
 DOUBLING = 7  # steps of size that make a factor of about 2
+WIDEST_GAP_PERCENT = 5  # between two shares of a first pass, unless no size lies between them
 
 
 def in_lockstep[K](searches: Mapping[K, Search], tipping: Callable[[dict[K, int]], Mapping[K, bool]]) -> dict[K, int]:
@@ -36,22 +38,33 @@ def in_lockstep[K](searches: Mapping[K, Search], tipping: Callable[[dict[K, int]
     return points
 
 
-def first_that_tips(sizes: int) -> Search:
+def with_close_shares(indexes: Sequence[int], sizes: Sequence[str]) -> list[int]:
+    """These ascending indexes and, if the sizes are shares, enough others between them to leave no wide gap.
+
+    A partial loss often does more harm than a total one, which failure detectors notice at once. Doubling would step
+    from 50% to 100%, and miss it.
+    """
+    if not is_share(sizes[0]):
+        return list(indexes)
+    shares = [split_size(size)[0] for size in sizes]
+    close = [indexes[0]]
+    for index in range(indexes[0] + 1, indexes[-1] + 1):
+        if index in indexes or abs(shares[index + 1] - shares[close[-1]]) > WIDEST_GAP_PERCENT:
+            close.append(index)
+    return close
+
+
+def first_that_tips(sizes: Sequence[str]) -> Search:
     """Double the size from the smallest on until one tips, then bisect.
 
     A bisection over all sizes would miss a service that recovers from a large trigger, but not from a smaller one.
     """
-    return first_among(range((sizes - 1) % DOUBLING, sizes, DOUBLING), sizes)
-
-
-def first_among(indexes: Iterable[int], sizes: int) -> Search:
-    """Try ascending indexes, which end with the last size, until one tips. Then bisect below it."""
     recovers = -1
-    for index in indexes:
+    for index in with_close_shares(range((len(sizes) - 1) % DOUBLING, len(sizes), DOUBLING), sizes):
         if (yield index):
             return (yield from between(recovers, index))
         recovers = index
-    return sizes
+    return len(sizes)
 
 
 def every_size(sizes: int) -> Search:

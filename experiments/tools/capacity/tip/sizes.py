@@ -48,6 +48,11 @@ def split_size(value: Any) -> tuple[Decimal, str]:
     return Decimal(match[1]), match[2]
 
 
+def is_share(size: str) -> bool:
+    """Whether a size is a percentage, such as that of the lost messages."""
+    return split_size(size)[1] == "%"
+
+
 def _in_unit(number: Decimal, unit: str, wanted: str) -> tuple[Decimal, str]:
     """Convert a time to another unit; return any other quantity unchanged."""
     if unit in LEAST_NS and wanted in LEAST_NS:

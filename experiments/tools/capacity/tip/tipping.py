@@ -18,6 +18,7 @@ from splitbrain.experiments.tools.capacity.tip.outcome import CaseResult, Outcom
 from splitbrain.experiments.tools.capacity.tip.probes import Probe, ProbeResult, Probes
 from splitbrain.experiments.tools.capacity.tip.recovery import has_recovered, is_healthy
 from splitbrain.experiments.tools.capacity.tip.search import Search
+from splitbrain.experiments.tools.capacity.tip.sizes import is_share
 from splitbrain.experiments.tools.capacity.tip.trigger import Trigger, Window, recovery_window, step_in, trigger_of
 
 LONGER = 4  # factor by which a run is extended after the trigger, to detect a late recovery or a late collapse
@@ -152,11 +153,15 @@ class TippingSearch:
         return [key for key in keys if key[0] not in self.down]
 
     def _search(self, keys: Collection[_Key]) -> None:
-        """Search with runs of the file's length: the first seed from the smallest size, the others from its point."""
+        """Search with runs of the file's length: the first seed from the smallest size, the others from its point.
+
+        A search from another seed's point takes a larger size for a worse one, which a share need not be.
+        """
         first, sizes = self.seeds[0], len(self.trigger.sizes)
-        points = self._run_searches({key: search.first_that_tips(sizes) for key in keys if key[1] == first})
+        from_smallest = [key for key in keys if key[1] == first or is_share(self.trigger.sizes[0])]
+        points = self._run_searches({key: search.first_that_tips(self.trigger.sizes) for key in from_smallest})
         points |= self._run_searches(
-            {key: search.near(points[key[0], first], sizes) for key in keys if key[1] != first}
+            {key: search.near(points[key[0], first], sizes) for key in keys if key not in points}
         )
         self._run_searches({key: search.between(sizes - 2, sizes) for key in keys})  # the largest size
         shares = {seed: (number + 1) / (len(self.seeds) + 1) for number, seed in enumerate(self.seeds)}
@@ -180,7 +185,9 @@ class TippingSearch:
             msgspec.structs.replace(step, label=label) if label and other_step is step else other_step
             for other_step in kept
         )
-        return Probe(msgspec.structs.replace(plan, chaos=chaos, stop_when=()), stretch, label)
+        # A small trigger may well meet nothing. If the largest does, every size would seem to be survived.
+        step_place = str(plan.chaos.index(step)) if run.place == len(self.trigger.sizes) - 1 else None
+        return Probe(msgspec.structs.replace(plan, chaos=chaos, stop_when=()), stretch, label, step_place)
 
     def _measure(self, runs: Mapping[_Key, SearchRun]) -> dict[_Key, ProbeResult]:
         return self.probes.answers({key: self._probe(run) for key, run in runs.items()})

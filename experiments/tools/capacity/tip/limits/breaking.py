@@ -1,6 +1,6 @@
-"""The whole search: for each design, the mildest size of the trigger at which `splitbrain run` would not be ok."""
+"""The whole search: for each design, the mildest size of the trigger at which it fails."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -8,14 +8,13 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.plan import Plan, point_name
 from splitbrain.experiments.define.plan.short_names import short_names
 from splitbrain.experiments.results.store.inputs import inputs_of_plans
-from splitbrain.experiments.tools.capacity.tip import search
 from splitbrain.experiments.tools.capacity.tip.limits.designs import Design, DesignFile
+from splitbrain.experiments.tools.capacity.tip.limits.order import first_pass, next_index
 from splitbrain.experiments.tools.capacity.tip.limits.outcome import Limit, Limits
-from splitbrain.experiments.tools.capacity.tip.limits.ranges import DOUBLING
-from splitbrain.experiments.tools.capacity.tip.limits.runs import JudgedRun, Miss, RunResult, misses_of
-from splitbrain.experiments.tools.capacity.tip.limits.trigger import Trigger, has_trigger, path_of, trigger_of
+from splitbrain.experiments.tools.capacity.tip.limits.runs import JudgedRun, RunResult, SizeResult, size_result
+from splitbrain.experiments.tools.capacity.tip.limits.trigger import has_trigger, path_of, trigger_of
 from splitbrain.experiments.tools.capacity.tip.probes import Probes
-from splitbrain.experiments.tools.capacity.tip.search import Search
+from splitbrain.experiments.tools.capacity.tip.varied_steps import varied_places
 
 BISECTED = 3  # about how many sizes are tried between two doublings
 
@@ -36,8 +35,6 @@ class LimitSearch:
         self.designs = [design for design in all_designs if has_trigger(design, all_designs, path)]
         self.trigger = trigger_of(file, self.designs, path=path, range_text=range_text)
         self._without_trigger = [design for design in all_designs if not has_trigger(design, all_designs, path)]
-        self._tried: list[dict[int, tuple[Miss, ...]]] = [{} for _ in self.designs]
-        self._weakest_seed = [0 for _ in self.designs]  # the index of the seed whose run was the last to fail
         inputs = inputs_of_plans(file.plans, file.folders, store)
         name = f"{file.plans[0].experiment}.expect"
         self.probes: Probes[RunResult] = Probes(store, name, told, inputs, answer_type=RunResult)
@@ -51,14 +48,16 @@ class LimitSearch:
         """The command that runs those plans."""
         return self.file.run_command(self.designs[design], self._sets(design, index))
 
-    def question(self, plan: Plan, index: int) -> JudgedRun:
-        """The run of one of those plans."""
-        return JudgedRun(plan, f"{self.trigger.path}={self.trigger.sizes[index]}")
+    def questions(self, design: int, index: int) -> list[JudgedRun]:
+        """The runs of those plans."""
+        places = varied_places(self.plans(design, 0)[0], self.plans(design, -1)[0])
+        setting = f"{self.trigger.path}={self.trigger.sizes[index]}"
+        return [JudgedRun(plan, setting, places) for plan in self.plans(design, index)]
 
     def about(self, *, every_size: bool) -> int:
         """The estimated number of runs."""
-        sizes = len(self.trigger.sizes)
-        return len(self.designs) * len(self.seeds) * (sizes if every_size else sizes // DOUBLING + BISECTED)
+        sizes = len(self.trigger.sizes) if every_size else len(first_pass(self.trigger)) + BISECTED
+        return len(self.designs) * len(self.seeds) * sizes
 
     def find(self, *, every_size: bool = False) -> Limits:
         """The breaking point of each design.
@@ -68,15 +67,11 @@ class LimitSearch:
 
         Raises: BadRequest, InvalidFile, FabricError, StoreError, KeyboardInterrupt.
         """
-        sizes = len(self.trigger.sizes)
-        designs = range(len(self.designs))
-        searches = {
-            design: search.every_size(sizes) if every_size else first_failure(self.trigger) for design in designs
-        }
+        tried: list[dict[int, SizeResult]] = [{} for _ in self.designs]
         with self.probes.same_workers(len(self.designs) * len(self.seeds)):
-            points = search.in_lockstep(searches, self._failing)
-            # One seed may have decided alone, and the others may miss further expectations.
-            self._judge({design: index for design, index in points.items() if index < sizes})
+            while indexes := self._next_round(tried, every_size=every_size):
+                for design, result in self._results(indexes).items():
+                    tried[design][indexes[design]] = result
         self.probes.finish()
         names = self._names([*self.designs, *self._without_trigger])
         return Limits(
@@ -84,37 +79,34 @@ class LimitSearch:
             trigger=self.trigger.path,
             sizes=self.trigger.sizes,
             seeds=self.seeds,
-            limits=tuple(Limit(names[design], self.trigger.sizes, self._tried[design]) for design in designs),
+            limits=tuple(Limit(names[design], self.trigger.sizes, results) for design, results in enumerate(tried)),
             runs=len(self.probes.used),
             not_searched=tuple(names[len(self.designs) :]),
         )
 
-    def _failing(self, indexes: Mapping[int, int]) -> dict[int, bool]:
-        """Whether each design fails at a size. Its weakest seed runs first: if that is not ok, it needs no others."""
-        firsts = {}
-        for design, index in indexes.items():
-            firsts[design] = self.question(self.plans(design, index)[self._weakest_seed[design]], index)
-        undecided = {}
-        for design, result in self.probes.answers(firsts).items():
-            if result.misses:
-                self._tried[design][indexes[design]] = result.misses
+    def _next_round(self, tried: Iterable[Mapping[int, SizeResult]], *, every_size: bool) -> dict[int, int]:
+        """The index of the size that each unfinished design tries next."""
+        indexes = {}
+        for design, results in enumerate(tried):
+            if every_size:
+                index = len(results) if len(results) < len(self.trigger.sizes) else None
             else:
-                undecided[design] = indexes[design]
-        self._judge(undecided)
-        return {design: bool(self._tried[design][index]) for design, index in indexes.items()}
+                index = next_index(self.trigger, {index: result.holds for index, result in results.items()})
+            if index is not None:
+                indexes[design] = index
+        return indexes
 
-    def _judge(self, indexes: Mapping[int, int]) -> None:
-        """Run each design at a size with every seed, and note what it misses."""
+    def _results(self, indexes: Mapping[int, int]) -> dict[int, SizeResult]:
+        """Run each design at a size with every seed."""
         questions: dict[tuple[int, int], JudgedRun] = {}  # by design and seed
         for design, index in indexes.items():
-            questions |= {(design, plan.seed): self.question(plan, index) for plan in self.plans(design, index)}
+            questions |= {(design, question.plan.seed): question for question in self.questions(design, index)}
         answers = self.probes.answers(questions)
+        results = {}
         for design, index in indexes.items():
             plans = self.plans(design, index)
-            results = [answers[design, plan.seed] for plan in plans]
-            self._tried[design][index] = misses_of(plans, results)
-            if failed := [number for number, result in enumerate(results) if result.misses]:
-                self._weakest_seed[design] = failed[0]
+            results[design] = size_result(plans, [answers[design, plan.seed] for plan in plans])
+        return results
 
     def _sets(self, design: int, index: int) -> dict[str, str]:
         return self.file.setting(self.designs[design], self.trigger.path, self.trigger.sizes[index])
@@ -124,20 +116,3 @@ class LimitSearch:
         plans = [replace(self.file.plans[0], variant=design.variant, matrix=design.matrix) for design in designs]
         names = short_names(plans)
         return [names[point_name(plan)] for plan in plans]
-
-
-def first_failure(trigger: Trigger) -> Search:
-    """Search from the mildest size on, since a worse fault does not always do more harm.
-
-    The file's own size is always tried, so that the result never seems to contradict `run`. A search for a load starts
-    there: at a low rate a single failed request may miss a limit, which says nothing about capacity.
-    """
-    sizes = len(trigger.sizes)
-    if trigger.starts_in_file and trigger.in_file is not None:
-        if (yield trigger.in_file):
-            return (yield from search.between(-1, trigger.in_file))
-        return (yield from search.first_among([*range(trigger.in_file, sizes - 1, DOUBLING), sizes - 1], sizes))
-    found = yield from search.first_among([*range(0, sizes - 1, DOUBLING), sizes - 1], sizes)
-    if trigger.in_file is not None and (yield trigger.in_file) and trigger.in_file < found:
-        found = yield from search.between(-1, trigger.in_file)
-    return found

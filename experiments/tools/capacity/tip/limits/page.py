@@ -14,8 +14,8 @@ KEYS = (
     Key("point", "--ink", "holds, although it fails at a milder size"),
 )
 ABOUT = (
-    "A design holds at a size if its runs meet all expectations and pass all checks. The two sizes in its row are "
-    "neighbours, and both ran with every seed."
+    "A design holds at a size if its runs meet all expectations and pass all checks. Both sizes in its row ran in "
+    "full with every seed. Sizes whose result is unknown are skipped."
 )
 
 

@@ -1,4 +1,4 @@
-"""Runs that are judged as `splitbrain run` judges them, and what a design's runs miss together."""
+"""Runs that are judged as `splitbrain run` judges them, and the result of a design's runs together."""
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -12,20 +12,22 @@ from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.user_classes import has_user_code
 from splitbrain.experiments.measure.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.measure.checkers.verdict import Verdict
+from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.results.judge import Judged, judge_run, named_checkers
 from splitbrain.experiments.results.judge.group import judgement_of
-from splitbrain.experiments.results.store.summary import SCHEDULE, Summary
+from splitbrain.experiments.results.store.summary import SCHEDULE, Effects, StepRecord, Summary
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import execute, new_group
 from splitbrain.experiments.run.trial import run_in_memory
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.capacity.tip.probes import cache_key
+from splitbrain.experiments.tools.capacity.tip.varied_steps import records_of, why_untested
 
 
 class Miss(msgspec.Struct, frozen=True, array_like=True):
     """One reason why a design does not hold."""
 
-    name: str  # an expectation as the file has it, a check, a claim, or a step that was not tested
+    name: str  # an expectation as the file has it, a check, or a claim
     is_unknown: bool = False  # the runs could not show whether it is met
 
     def __str__(self) -> str:
@@ -35,10 +37,18 @@ class Miss(msgspec.Struct, frozen=True, array_like=True):
 class RunResult(msgspec.Struct, frozen=True, array_like=True):
     """What the search keeps of a run."""
 
-    misses: tuple[Miss, ...]  # none if the run is ok
-    # These two are kept only for claims and for expectations on a share of the runs, which judge all seeds together.
-    metrics: dict[str, float] = {}
-    verdicts: dict[str, Verdict] = {}
+    summary: Summary  # as much of it as `judgement_of` reads
+    misses: tuple[Miss, ...] = ()
+    why_not_in_full: str = ""  # the reason of its verdict on the schedule
+    why_no_trigger: str = ""  # why the trigger's step was not tested, which that verdict may allow
+
+
+class SizeResult(NamedTuple):
+    """The result of a design at one size."""
+
+    holds: Holds
+    misses: tuple[Miss, ...] = ()  # only if it fails
+    why_unknown: str = ""
 
 
 class JudgedRun(NamedTuple):
@@ -46,21 +56,34 @@ class JudgedRun(NamedTuple):
 
     plan: Plan
     setting: str  # the trigger with its size, for errors
+    places: tuple[str, ...]  # of the steps that the trigger varies
 
     @property
     def name(self) -> str:
-        return cache_key(self.plan, "misses")
+        return cache_key(self.plan, self.places)
 
     def answer(self) -> RunResult:
         """Raises BadRequest or InvalidFile if the code of a node fails, which `run` reports as an error too."""
-        judged = self._stored_run() if self.plan.crash_points or has_user_code(self.plan) else self._run_in_memory()
-        return result_of(self.plan, judged)
-
-    def _run_in_memory(self) -> Judged:
+        if self.plan.crash_points or has_user_code(self.plan):
+            return self.result_of(self._stored_run())
         ran = run_in_memory(self.plan, runner.controller_of(self.plan), with_digest=False, whole=True)
         if ran.failure is not None:
             raise self._failure(ran.failed)
-        return judge_run(self.plan, ran.recording, with_metrics=_is_judged_together(self.plan))
+        judged = judge_run(self.plan, ran.recording, with_metrics=_is_judged_together(self.plan))
+        return self._result(judged, records_of(self.plan, ran.recording) if self.places else ())
+
+    def result_of(self, summary: Summary) -> RunResult:
+        """The answer that a stored run of the plan gives, on either fabric."""
+        return self._result(summary, (summary.effects or Effects()).steps or ())
+
+    def _result(self, judged: Judged | Summary, records: Sequence[StepRecord]) -> RunResult:
+        schedule = judged.verdicts.get(SCHEDULE)
+        return RunResult(
+            _summary(self.plan, judged),
+            tuple(_misses_of_run(self.plan, judged)),
+            why_not_in_full=schedule.reason if schedule else "",
+            why_no_trigger=why_untested(records, self.places),
+        )
 
     def _stored_run(self) -> Summary:
         """The slower way, on which further runs may decide: at each crash point, or with private state."""
@@ -78,27 +101,28 @@ class JudgedRun(NamedTuple):
         )
 
 
-def result_of(plan: Plan, judged: Judged | Summary) -> RunResult:
-    """What the search keeps of a run that has been judged."""
-    misses = () if judged.ok else tuple(_misses_of_run(plan, judged))
-    assert judged.ok or misses
-    if not _is_judged_together(plan):
-        return RunResult(misses)
-    verdicts = {name: Verdict(valid=full.valid, checked=full.checked) for name, full in judged.verdicts.items()}
-    return RunResult(misses, judged.metrics, verdicts)
+def size_result(plans: Sequence[Plan], results: Sequence[RunResult]) -> SizeResult:
+    """The result of these plans, which are the seeds of one design at one size.
 
-
-def misses_of(plans: Sequence[Plan], results: Sequence[RunResult]) -> tuple[Miss, ...]:
-    """Why `run` of these plans, the seeds of one design, would not be ok; nothing if it would be."""
+    What a run misses says nothing about its size if it did not run in full.
+    """
+    for result in results:
+        if result.why_not_in_full:
+            return SizeResult("unknown", why_unknown=result.why_not_in_full)
+    if all(result.why_no_trigger for result in results):  # chance may pass the trigger over in some seeds
+        return SizeResult("unknown", why_unknown=results[0].why_no_trigger)
+    judgement = judgement_of(zip(plans, (result.summary for result in results), strict=True))
+    if judgement.ok:
+        return SizeResult(True)
     misses = [miss for result in results for miss in result.misses]
-    if _is_judged_together(plans[0]):
-        judgement = judgement_of((plan, _summary(plan, result)) for plan, result in zip(plans, results, strict=True))
-        misses += [Miss(line.text, line.holds == "unknown") for line in judgement.unmet_expectations]
-        misses += [Miss(f"claim {claim.id}") for claim in judgement.unmet_claims]
+    misses += [Miss(line.text, line.holds == "unknown") for line in judgement.unmet_expectations]
+    misses += [Miss(f"claim {claim.id}", claim.verdict == "unjudged") for claim in judgement.unmet_claims]
     distinct: dict[str, Miss] = {}
     for miss in sorted(misses, key=lambda miss: miss.is_unknown):  # a failure says more than a lack of evidence
         distinct.setdefault(miss.name, miss)
-    return tuple(distinct.values())
+    if all(miss.is_unknown for miss in misses):
+        return SizeResult("unknown", why_unknown=f"its runs can't decide {'; '.join(distinct)}")
+    return SizeResult(False, tuple(distinct.values()))
 
 
 def _is_judged_together(plan: Plan) -> bool:
@@ -107,12 +131,10 @@ def _is_judged_together(plan: Plan) -> bool:
 
 
 def _misses_of_run(plan: Plan, judged: Judged | Summary) -> Iterator[Miss]:
-    """Checks come first, since wrong data or an untested step matters more than a missed limit."""
+    """Checks come first, since wrong data matters more than a missed limit."""
     left_to_expectations = set(named_checkers(plan)) - check_errors(judged.verdicts).keys()
     for name, verdict in judged.verdicts.items():
-        if name == SCHEDULE and verdict.violations:
-            yield Miss(verdict.violations[0].text)
-        elif verdict.valid is not True and name not in left_to_expectations:
+        if verdict.valid is not True and name not in left_to_expectations:
             yield Miss(name, verdict.valid == "unknown")
     for line in judged.expect:
         if line.holds is not True:
@@ -121,8 +143,9 @@ def _misses_of_run(plan: Plan, judged: Judged | Summary) -> Iterator[Miss]:
         yield Miss(name, is_unknown=True)
 
 
-def _summary(plan: Plan, result: RunResult) -> Summary:
-    """As much of a run's summary as the judgement of its group reads."""
+def _summary(plan: Plan, judged: Judged | Summary) -> Summary:
+    """A run's summary without what makes it large: the evidence of its checks, and metrics that its group ignores."""
+    verdicts = {name: Verdict(valid=full.valid, checked=full.checked) for name, full in judged.verdicts.items()}
     return Summary(
         run="",
         dir="",
@@ -132,7 +155,8 @@ def _summary(plan: Plan, result: RunResult) -> Summary:
         seed=plan.seed,
         params=plan.params,
         digest=None,
-        verdicts=result.verdicts,
-        metrics=result.metrics,
-        ok=not result.misses,
+        verdicts=verdicts,
+        expect=judged.expect,
+        metrics=judged.metrics if _is_judged_together(plan) else {},
+        ok=judged.ok,
     )

@@ -9,7 +9,7 @@ from splitbrain.experiments.define.spec import InvalidFile
 from splitbrain.experiments.define.spec.fault_lengths import fault_lengths, longest_fault
 from splitbrain.experiments.define.spec.overrides import children, value_at
 from splitbrain.experiments.define.spec.problem import dotted_path
-from splitbrain.experiments.define.spec.quantities import duration_ns, duration_range_ns
+from splitbrain.experiments.define.spec.quantities import duration_ns
 from splitbrain.experiments.define.spec.short_forms import long_path
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.near_words import did_you_mean
@@ -103,8 +103,6 @@ class _Setting:
             raise BadRequest("write a range from the mildest size to the worst, such as 100ms..10s")
         ends = size_of(first), size_of(last)
         sizes = sizes_between(*ends, is_count=self._is_count(*ends), also=self.in_file)
-        if self.key == "for" and ends[0].units == TIMES:
-            self._require_room(max(end.number for end in ends))
         for end in ends:
             if problem := self._why_refused(end):
                 raise BadRequest(f"{end} is not accepted there: {problem}")
@@ -138,34 +136,12 @@ class _Setting:
         return size._replace(number=mildest), worst
 
     def _longest_ns(self) -> int:
-        """The longest time that has room in the run. A fault that recurs must heal before its next turn."""
-        limits_ns = [self._room_ns()]
+        """The duration of the longest run. A fault that recurs must also heal before its next turn."""
+        limits_ns = [max(plan.duration_ns for plan in self.file.plans)]
         for design in self.designs:
             if self.key == "for" and (every := self._of_step(design, "every")):
                 limits_ns.append(duration_ns(every) * 9 // 10)
         return min(limits_ns)
-
-    def _room_ns(self) -> int:
-        """The time from the latest start of the trigger's step to the end of the run, in the design with the least."""
-        rooms_ns = []
-        for design in self.designs:
-            at = self._of_step(design, "at")
-            begin_ns = duration_range_ns(at)[1] if isinstance(at, str) and self.key != "at" else 0
-            run_ns = min(plan.duration_ns for plan in self.file.plans if plan.variant == design.variant)
-            rooms_ns.append(run_ns - begin_ns)
-        if min(rooms_ns) <= 0:
-            raise BadRequest("the run ends before this step begins; start it earlier, or raise `duration`")
-        return min(rooms_ns)
-
-    def _require_room(self, length_ns: Decimal) -> None:
-        """The end of a run heals every fault, so a longer one would seem to be tolerated without having been tried."""
-        room_ns = self._room_ns()
-        if length_ns > room_ns:
-            room = Size(Decimal(room_ns), TIMES)
-            longer = Size(max(plan.duration_ns for plan in self.file.plans) + length_ns - room_ns, TIMES)
-            raise BadRequest(
-                f"the run ends {room} after this step begins; end the range at {room}, or add --set duration={longer}"
-            )
 
     def _of_step(self, design: Design, key: str) -> object:
         """A value of the top-level step that holds the trigger; None if it has none, or if there is no such step."""
