@@ -1,6 +1,6 @@
 """The revision of the emulator. Plans and findings record it, since another revision may give other runs."""
 
-REVISION = 10
+REVISION = 11
 """Raise it once in a release that changes runs, as a corrected default or model does."""
 
 FIRST_REVISION = 1  # of plans and findings that record none

@@ -14,7 +14,8 @@ from splitbrain.experiments.measure.checkers.own.errors import check_errors, met
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.results.judge import Judged, judge_run, named_checkers
-from splitbrain.experiments.results.judge.group import judgement_of
+from splitbrain.experiments.results.judge.group import design_holds
+from splitbrain.experiments.results.judge.judge import judge_group
 from splitbrain.experiments.results.store.summary import SCHEDULE, Effects, StepRecord, Summary
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import execute, new_group
@@ -27,7 +28,7 @@ from splitbrain.experiments.tools.capacity.tip.varied_steps import records_of, w
 class Miss(msgspec.Struct, frozen=True, array_like=True):
     """One reason why a design does not hold."""
 
-    name: str  # an expectation as the file has it, a check, or a claim
+    name: str  # an expectation as the file has it, or a check
     is_unknown: bool = False  # the runs could not show whether it is met
 
     def __str__(self) -> str:
@@ -37,7 +38,7 @@ class Miss(msgspec.Struct, frozen=True, array_like=True):
 class RunResult(msgspec.Struct, frozen=True, array_like=True):
     """What the search keeps of a run."""
 
-    summary: Summary  # as much of it as `judgement_of` reads
+    summary: Summary  # as much of it as `design_holds` reads
     misses: tuple[Miss, ...] = ()
     why_not_in_full: str = ""  # the reason of its verdict on the schedule
     why_no_trigger: str = ""  # why the trigger's step was not tested, which that verdict may allow
@@ -69,7 +70,7 @@ class JudgedRun(NamedTuple):
         ran = run_in_memory(self.plan, runner.controller_of(self.plan), with_digest=False, whole=True)
         if ran.failure is not None:
             raise self._failure(ran.failed)
-        judged = judge_run(self.plan, ran.recording, with_metrics=_is_judged_together(self.plan))
+        judged = judge_run(self.plan, ran.recording, with_metrics=bool(self.plan.group_expect))
         return self._result(judged, records_of(self.plan, ran.recording) if self.places else ())
 
     def result_of(self, summary: Summary) -> RunResult:
@@ -111,23 +112,17 @@ def size_result(plans: Sequence[Plan], results: Sequence[RunResult]) -> SizeResu
             return SizeResult("unknown", why_unknown=result.why_not_in_full)
     if all(result.why_no_trigger for result in results):  # chance may pass the trigger over in some seeds
         return SizeResult("unknown", why_unknown=results[0].why_no_trigger)
-    judgement = judgement_of(zip(plans, (result.summary for result in results), strict=True))
-    if judgement.ok:
+    runs = list(zip(plans, (result.summary for result in results), strict=True))
+    if design_holds(runs):
         return SizeResult(True)
     misses = [miss for result in results for miss in result.misses]
-    misses += [Miss(line.text, line.holds == "unknown") for line in judgement.unmet_expectations]
-    misses += [Miss(f"claim {claim.id}", claim.verdict == "unjudged") for claim in judgement.unmet_claims]
+    misses += [Miss(line.text, line.holds == "unknown") for line in judge_group(runs) if line.holds is not True]
     distinct: dict[str, Miss] = {}
     for miss in sorted(misses, key=lambda miss: miss.is_unknown):  # a failure says more than a lack of evidence
         distinct.setdefault(miss.name, miss)
     if all(miss.is_unknown for miss in misses):
         return SizeResult("unknown", why_unknown=f"its runs can't decide {'; '.join(distinct)}")
     return SizeResult(False, tuple(distinct.values()))
-
-
-def _is_judged_together(plan: Plan) -> bool:
-    """Whether runs that are each ok may still miss something: a claim, or an expectation on a share of the runs."""
-    return bool(plan.group_expect or plan.claims)
 
 
 def _misses_of_run(plan: Plan, judged: Judged | Summary) -> Iterator[Miss]:
@@ -157,6 +152,6 @@ def _summary(plan: Plan, judged: Judged | Summary) -> Summary:
         digest=None,
         verdicts=verdicts,
         expect=judged.expect,
-        metrics=judged.metrics if _is_judged_together(plan) else {},
+        metrics=judged.metrics if plan.group_expect else {},
         ok=judged.ok,
     )
