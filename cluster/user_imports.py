@@ -17,11 +17,13 @@ from types import ModuleType
 from splitbrain.cluster.user_class import Source, added_folders, in_use, suspended, text_in
 from splitbrain.cluster.user_modules import SentModules, finders_of_copies, source_of
 
+_TURN = threading.RLock()
+"""Held inside every context. The user's classes, their modules and their stored copies belong to the whole process."""
+
 
 class _Before:
     """The import state when the first of the open contexts was entered."""
 
-    lock = threading.Lock()
     open_contexts = calls = 0
     path: list[str] = []
     meta_path: list[object] = []
@@ -31,7 +33,8 @@ class _Before:
 class UserImports:
     """A context that undoes the changes to the import system from loading users' files inside it.
 
-    Entering the same object again first restores them. Contexts may overlap, also in threads: the last one cleans up.
+    Entering the same object again first restores them. Contexts may nest, and the outermost one cleans up.
+    Those of several threads take turns.
     """
 
     def __init__(self) -> None:
@@ -40,35 +43,39 @@ class UserImports:
         self._files: set[ModuleType] = set()
 
     def __enter__(self) -> None:
-        with _Before.lock:
-            if not _Before.open_contexts:
-                _Before.path, _Before.meta_path, _Before.modules = list(sys.path), list(sys.meta_path), set(sys.modules)
-                _Before.calls += 1
-                in_use.clear()
-            _Before.open_contexts += 1
-            sys.path.extend(folder for folder in self._folders if folder not in sys.path)
-            for name, module in self._modules.items():
-                sys.modules.setdefault(name, module)
-            for file in self._files:
-                sys.modules[file.__name__] = file
-                suspended.pop(file, None)
-                in_use.add(file)
+        _TURN.acquire()
+        if not _Before.open_contexts:
+            _Before.path, _Before.meta_path, _Before.modules = list(sys.path), list(sys.meta_path), set(sys.modules)
+            _Before.calls += 1
+            in_use.clear()
+        _Before.open_contexts += 1
+        sys.path.extend(folder for folder in self._folders if folder not in sys.path)
+        for name, module in self._modules.items():
+            sys.modules.setdefault(name, module)
+        for file in self._files:
+            sys.modules[file.__name__] = file
+            suspended.pop(file, None)
+            in_use.add(file)
 
     def __exit__(self, *_: object) -> None:
-        with _Before.lock:
+        try:
             _Before.open_contexts -= 1
-            if _Before.open_contexts:
-                return
-            self._folders = [folder for folder in sys.path if folder in added_folders and folder not in _Before.path]
-            for folder in self._folders:
-                sys.path.remove(folder)
-            for finder in finders_of_copies():
-                if finder not in _Before.meta_path:
-                    sys.meta_path.remove(finder)
-            self._modules = _take_modules(sys.modules.keys() - _Before.modules, self._folders)
-            self._files = {file for file in in_use if self._modules and sys.modules.get(file.__name__) is file}
-            sources = [source for name, module in self._modules.items() if (source := source_of(name, module))]
-            suspended.update(dict.fromkeys(self._files, partial(_restore, self._modules, sources)))
+            if not _Before.open_contexts:
+                self._undo()
+        finally:
+            _TURN.release()
+
+    def _undo(self) -> None:
+        self._folders = [folder for folder in sys.path if folder in added_folders and folder not in _Before.path]
+        for folder in self._folders:
+            sys.path.remove(folder)
+        for finder in finders_of_copies():
+            if finder not in _Before.meta_path:
+                sys.meta_path.remove(finder)
+        self._modules = _take_modules(sys.modules.keys() - _Before.modules, self._folders)
+        self._files = {file for file in in_use if self._modules and sys.modules.get(file.__name__) is file}
+        sources = [source for name, module in self._modules.items() if (source := source_of(name, module))]
+        suspended.update(dict.fromkeys(self._files, partial(_restore, self._modules, sources)))
 
 
 def library_calls() -> int:

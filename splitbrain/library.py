@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import threading
 import warnings
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
@@ -18,9 +17,6 @@ from splitbrain.results import Run, Runs
 if TYPE_CHECKING:
     from splitbrain.experiments.run.request import RunRequest
     from splitbrain.experiments.tools.search.hunt.hunting import HuntResult
-
-_TURN = threading.RLock()
-"""Held by `run` and `hunt`. The user's classes, their modules and their stored copies belong to the whole process."""
 
 
 def run(
@@ -40,7 +36,7 @@ def run(
 ) -> Runs:
     """Run an experiment, check its runs and store them. A violation raises no exception; test the result's `ok`.
 
-    Any thread may call it. Calls of `run` and `hunt` take turns, and use one core while your program has other threads.
+    Any thread may call it. Calls of the library take turns, and runs use one core while your program has other threads.
     The experiment's local modules are removed from `sys.modules` afterwards; import one before the call to use the
     same classes as the run. Ray may leave RAY_AUTH_MODE and RAY_AUTH_TOKEN set.
 
@@ -75,9 +71,9 @@ def run(
     if isinstance(experiment, Run):
         experiment = experiment.stored.path
     if isinstance(experiment, Mapping):
-        with _TURN, UserImports():
+        with UserImports():
             return _run_all(plans_of_mapping(experiment, changes), Path(store), address, jobs)
-    with _TURN, UserImports(), ExitStack() as stack:
+    with UserImports(), ExitStack() as stack:
         request = requested_runs(str(experiment), Path(store), changes, stack=stack, current=current_code)
         return _run_all(request, Path(store), address, jobs)
 
@@ -180,7 +176,7 @@ def hunt(
     _check_range("orders", 0 if orders is None else orders, 0)
     sets = {path: str(value) for path, value in (sets or {}).items()}
     effort = Effort(runs, until_found, budget_s=budget_s, jobs=jobs, address=address, reruns=reruns, orders=orders)
-    with _TURN, UserImports(), running_code_of(folder_of(experiment, Path(store))):
+    with UserImports(), running_code_of(folder_of(experiment, Path(store))):
         target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant, variant=variant)
         outcome = search(target, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
     if outcome.interrupted:

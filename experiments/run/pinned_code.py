@@ -1,7 +1,6 @@
 """Keeps the user's Python files of a simulation as they were at its start, through all later calls."""
 
 import sys
-import threading
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from types import ModuleType
@@ -13,8 +12,6 @@ from splitbrain.cluster.user_imports import UserImports
 from splitbrain.cluster.user_modules import in_place_of_files
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.results.store.user_code import OwnCode, code_of
-
-_LOCK = threading.RLock()  # the mapping from paths to sources is global
 
 
 class PinnedCode:
@@ -46,7 +43,7 @@ class PinnedCode:
     @contextmanager
     def loading(self) -> Iterator[None]:
         """A context in which loading a class of the plan gives the pinned version."""
-        with _LOCK, self._imports, in_place_of_files(list(self._files.values()), self._sources):
+        with self._imports, in_place_of_files(list(self._files.values()), self._sources):
             sys.modules.update(self._modules)
             yield
 

@@ -69,3 +69,20 @@ def test_a_stored_run_and_its_edited_file_keep_their_own_code(project):
             ]
             * 2
         )
+
+
+@pytest.mark.costly
+def test_a_run_gets_its_own_modules_while_another_thread_reads_runs(project):
+    for version in (1, 2):
+        (folder := project / f"v{version}").mkdir()
+        (folder / "threads.yaml").write_text(EXPERIMENT)
+        (folder / "helper.py").write_text(f"VERSION = {version}")
+        (folder / "store.py").write_text(STORE + "from helper import VERSION\n")
+    splitbrain.run("threads.yaml")
+    with ThreadPoolExecutor(1) as pool:
+        versions = pool.submit(
+            lambda: [splitbrain.run(f"v{n}/threads.yaml").runs[0].metrics["version"] for n in (1, 2)]
+        )
+        while not versions.done():
+            splitbrain.load_runs(experiment="threads")
+    assert versions.result() == [1, 2]

@@ -12,6 +12,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
@@ -27,6 +28,7 @@ from splitbrain.experiments.define.spec.limits import check_limits
 from splitbrain.experiments.define.spec.misleading_setups import misleading_setups
 from splitbrain.experiments.define.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.define.spec.order import check_order_fabric
+from splitbrain.experiments.define.spec.own_functions import colliding_metrics
 from splitbrain.experiments.define.spec.points import (
     BUILT_IN,
     Combination,
@@ -352,6 +354,8 @@ def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[Experimen
         rest = starmap(Mistake, check_remainder(tree.plain(), list(unreadable), variants))
         return None, [*unreadable.values(), *islice(rest, max(0, MAX_PROBLEMS - len(unreadable)))][:MAX_PROBLEMS]
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
+    if all(source.revision == REVISION for source in tree.sources):  # earlier releases accepted more names
+        errors = errors or list(islice(colliding_metrics(file), MAX_PROBLEMS))
     if not errors and tree.has_blanks():
         from splitbrain.experiments.define.spec.blank_keys import blank_errors  # lazy: few files have any
 

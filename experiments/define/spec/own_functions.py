@@ -36,13 +36,17 @@ def check_own(file: ExperimentFile) -> Iterator[Finding]:
     yield from _functions(checks, dict.fromkeys((*CHECKERS, *EXTRA_VERDICTS), "a built-in check"))
     metrics = [(("metrics", number), place) for number, place in enumerate(file.metrics)]
     yield from _functions(metrics, {})
+
+
+def colliding_metrics(file: ExperimentFile) -> Iterator[Finding]:
+    """Check that the names of the file's own metrics differ from ours and from each other, in any letter case."""
     names = MetricNames(METRICS)
     for name, kind in _meters(file):
         if error := names.take(name, kind):
             yield ("system" if file.services is None else "services",), error
-    for path, place in metrics:
+    for number, place in enumerate(file.metrics):
         if error := names.take(function_name(place), "function"):
-            yield path, error
+            yield ("metrics", number), error
 
 
 def _functions(places: Iterable[tuple[Path, str]], taken: dict[str, str]) -> Iterator[Finding]:

@@ -37,8 +37,8 @@ def range_of_all_ms(
 ) -> tuple[float, float] | None:
     """The least and the most that a latency of all requests can be; None if they are just the responses.
 
-    A percentile is infinite if it falls on a failed request. Of any other latency, such as a mean, only the least is
-    known, since nobody knows how long a failed request would have taken.
+    A percentile is infinite if it falls on a failed request. Of a mean with failed requests only the least is
+    known, since nobody knows how long those would have taken.
     """
     if with_failures(latency, metrics) is None:
         return None
@@ -47,7 +47,7 @@ def range_of_all_ms(
     measured_ms = metrics.get(of_all)
     most_ms = inf if measured_ms is None else measured_ms
     lag_may_have_failed_some = f"availability{latency.labels}" in without_lag
-    if lag_may_have_failed_some or latency.name not in PER_MILLE:
+    if lag_may_have_failed_some or (measured_ms is None and latency.name not in PER_MILLE):
         return without_lag.get(of_answers, metrics.get(of_answers) or 0), most_ms
     return without_lag.get(of_all, most_ms), most_ms
 

@@ -18,7 +18,7 @@ def percentiles_of_all(sample: Sample, label: str) -> dict[str, float]:
     """The percentiles of a sample's requests, with their number as `operations`; none if they are those of the answers.
 
     A percentile is missing if it falls on a failed request. If a closed loop has omitted requests, they count too, and
-    `failed` says how many of all have failed.
+    `failed` says how many of all have failed. There is a mean if none has.
     """
     per_milles = PER_MILLE_IN_PHASES if sample.phase else PER_MILLE
     if (requests := with_omitted_requests(sample)) is not None:
@@ -44,6 +44,7 @@ def _of_table(requests: Requests, per_milles: Mapping[str, int]) -> dict[str, fl
         "failed": int(requests.sizes[~requests.answered].sum()),
     }
     waits_ms = requests.waits_ms
+    values["latency_mean_ms"] = float(waits_ms @ requests.sizes / requests.sizes.sum())
     for name, per_mille in per_milles.items():
         values[name] = weighted_percentile(waits_ms, requests.sizes, per_mille)
     return values

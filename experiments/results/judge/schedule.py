@@ -43,7 +43,7 @@ def schedule_verdict(recording: Recording, plan: Plan | None = None) -> Verdict 
         return _unknown(violations, f"{time}to allow that, write allow_empty: true")
     if plan is None or not plan.chaos:
         return None
-    records = _records(plan, recording)
+    records = records_of(plan, recording)
     if steps := _missing_steps(plan, recording, records):
         return _unknown(list(map(_violation, steps)), steps[0].remedy)
     if plan.order is None and any(map(_is_of_mix, plan.chaos)) and not any(step.injected for step in records):
@@ -69,7 +69,8 @@ def _unknown(violations: list[Violation], remedy: str) -> Verdict:
     return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))
 
 
-def _records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
+def records_of(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
+    """What became of each step, as far as that decides whether it was tested."""
     # Lazy: only runs with steps need these.
     from splitbrain.experiments.measure.recording.fault_hits import hits
     from splitbrain.experiments.measure.recording.final_phase import before_final_wait

@@ -10,14 +10,8 @@ from splitbrain.experiments.measure.recording.span import measured
 from splitbrain.experiments.text.plurals import counted
 from splitbrain.experiments.text.printable import one_line
 
-OF_OUTCOMES = frozenset(
-    (
-        *("ok", "ok_fraction", "throughput_ops_s", "availability", "uptime"),
-        *("failed", "rejected", "unknown_outcomes", "unanswered", "unsent", "refused_share"),
-        *("downtime_ms", "longest_outage_ms", "no_answers_ms"),
-    )
-)
-"""The metrics with which a file can say that its requests fail. A line such as `elections > 0` does not say that."""
+HALF_SUCCEED = {"ok": 1, "throughput_ops_s": 1} | dict.fromkeys(("availability", "uptime", "refused_share"), 0.5)
+"""The metrics of a run in which one of two requests succeeds. A line that accepts it does not expect all to fail."""
 
 
 def success_verdict(plan: Plan, run: Recording) -> Verdict | None:
@@ -47,11 +41,11 @@ def _has_success(run: Recording) -> bool:
 
 
 def _expects_failed_requests(plan: Plan) -> bool:
-    """Whether a line about this variant alone expects a check or requests to fail. If it is unmet, it fails itself."""
+    """Whether a line about this variant alone expects a check or most requests to fail. If unmet, it fails itself."""
     for line in map(expect.parse, (*plan.expect, *plan.group_expect)):
         is_for_variant = not line.variants or plan.variant in line.variants
         names_others = any(reference.variant not in (None, plan.variant) for reference in line.references)
-        is_of_outcomes = line.checker is not None or any(reference.name in OF_OUTCOMES for reference in line.references)
-        if is_for_variant and not names_others and is_of_outcomes and expects_failure(line):
+        is_of_all_requests = line.checker is not None or expect.judge(line, HALF_SUCCEED, {})[0] is False
+        if is_for_variant and not names_others and is_of_all_requests and expects_failure(line):
             return True
     return False

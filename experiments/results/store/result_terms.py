@@ -13,7 +13,16 @@ from splitbrain.experiments.results.store.limit_terms import sql_lines
 from splitbrain.experiments.results.store.run_result import RESULTS
 from splitbrain.experiments.results.store.setting_terms import NAME, unquoted
 
-OUTCOME_COLUMNS = ("ok", "state", "too_small", "digest", "messages", "wall_s", "virtual_s")  # of the table `runs`
+OUTCOME_COLUMNS = (
+    "ok",
+    "state",
+    "stopped",
+    "too_small",
+    "digest",
+    "messages",
+    "wall_s",
+    "virtual_s",
+)  # of `runs`
 ANY_COLUMN = ("from", "columns", "runs")  # with these words, SQL can read a result without naming it
 
 

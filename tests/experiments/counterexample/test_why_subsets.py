@@ -170,7 +170,8 @@ def test_a_block_that_loses_all_members_waits_for_its_time():
 
 
 def test_lost_writes_are_traced_to_the_wipe_that_came_long_after_them(tmp_path):
-    (file := tmp_path / "file.yaml").write_text(yaml.safe_dump(OLD_WRITES | {"chaos": [DELAY, wipe("1500ms")]}))
+    late_wipe = wipe("1500ms") | {"allow_empty": True}  # no request follows it
+    (file := tmp_path / "file.yaml").write_text(yaml.safe_dump(OLD_WRITES | {"chaos": [DELAY, late_wipe]}))
     answer = splitbrain("why", file, "--no-changes", "--json", "--jobs", 1, store=tmp_path).document
     delay, wiped = answer["faults"]
     lost = int(answer["harms"][0].split()[0])

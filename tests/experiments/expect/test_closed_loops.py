@@ -34,6 +34,7 @@ def test_an_omitted_request_waits_until_the_late_response():
     assert metrics["latency_p90_ms"] == 10
     assert judged("latency_p90_ms < 1s", metrics).holds is False
     assert judged("latency_p90_ms <= 1s", metrics).holds is True
+    assert [judged(f"latency_mean_ms <= {limit_ms}ms", metrics).holds for limit_ms in (208, 209)] == [False, True]
 
 
 def test_an_omitted_request_belongs_to_the_phase_in_which_it_was_due():

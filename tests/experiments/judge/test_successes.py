@@ -6,7 +6,7 @@ from msgspec.structs import replace
 import splitbrain
 from splitbrain.experiments.measure.metrics import METRICS
 from splitbrain.experiments.measure.recording.long_history import LongHistory
-from splitbrain.experiments.results.judge.successes import OF_OUTCOMES, success_verdict
+from splitbrain.experiments.results.judge.successes import HALF_SUCCEED, success_verdict
 
 CLOSED = """
 from splitbrain.nodes import Refused, Service
@@ -40,6 +40,8 @@ def run_of(folder, **changes):
         ([], False),
         (["availability >= 99%", "latency_p99_ms < 300ms"], False),
         (["latency_p50_ms > 0ms", "operations > 0"], False),
+        (["refused_share > 1%"], False),
+        (["refused_share[op=read] >= 99%"], False),
         (["ok == 0"], True),
         (["refused_share >= 99%"], True),
     ],
@@ -69,4 +71,4 @@ def test_a_success_in_the_warm_up_does_not_count(tmp_path):
 
 
 def test_the_metrics_of_outcomes_exist():
-    assert METRICS.keys() >= OF_OUTCOMES
+    assert METRICS.keys() >= HALF_SUCCEED.keys()

@@ -18,6 +18,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.define.plan import Plan, encode
 from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.results.judge.schedule import records_of
 from splitbrain.experiments.results.store import StoreError
 from splitbrain.experiments.results.store.input_files import Snapshot
 from splitbrain.experiments.results.store.inputs import keep_inputs, note_edits, standing, this_build
@@ -29,7 +30,6 @@ from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.text.decoding import decode_json
 from splitbrain.experiments.tools.capacity.tip.recovery import WorkloadCounts, served
 from splitbrain.experiments.tools.capacity.tip.trigger import Window
-from splitbrain.experiments.tools.capacity.tip.varied_steps import records_of
 from splitbrain.experiments.tools.capacity.tip.workers import Workers
 
 K = TypeVar("K")

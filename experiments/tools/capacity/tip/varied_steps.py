@@ -7,11 +7,7 @@ nothing about the step's size.
 from collections.abc import Collection, Iterable
 
 from splitbrain.experiments.define.plan import Plan
-from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.measure.recording.fault_hits import hits
-from splitbrain.experiments.measure.recording.final_phase import before_final_wait
 from splitbrain.experiments.results.judge.expanded_steps import expanded_steps
-from splitbrain.experiments.results.judge.step_records import step_records
 from splitbrain.experiments.results.store.summary import StepRecord
 
 
@@ -23,11 +19,6 @@ def varied_places(mild: Plan, worst: Plan) -> tuple[str, ...]:
         return ()
     innermost = max(differing, key=len)  # the blocks around a step differ too
     return tuple(place for place in steps if f"{place}.".startswith(f"{innermost}."))
-
-
-def records_of(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
-    """What became of each step of a run that was not stored."""
-    return step_records(plan, recording, list(hits(before_final_wait(recording))))
 
 
 def why_untested(records: Iterable[StepRecord], places: Collection[str]) -> str:

@@ -16,13 +16,14 @@ from splitbrain.experiments.measure.expect.judgement import Holds
 from splitbrain.experiments.results.judge import Judged, judge_run, named_checkers
 from splitbrain.experiments.results.judge.group import design_holds
 from splitbrain.experiments.results.judge.judge import judge_group
+from splitbrain.experiments.results.judge.schedule import records_of
 from splitbrain.experiments.results.store.summary import SCHEDULE, Effects, StepRecord, Summary
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import execute, new_group
 from splitbrain.experiments.run.trial import run_in_memory
 from splitbrain.experiments.text.bad_request import BadRequest
 from splitbrain.experiments.tools.capacity.tip.probes import cache_key
-from splitbrain.experiments.tools.capacity.tip.varied_steps import records_of, why_untested
+from splitbrain.experiments.tools.capacity.tip.varied_steps import why_untested
 
 
 class Miss(msgspec.Struct, frozen=True, array_like=True):
