@@ -12,7 +12,6 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.scenario import OWN, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.define.selection import Selection, selects
 from splitbrain.experiments.define.spec import overrides
@@ -354,7 +353,7 @@ def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[Experimen
         rest = starmap(Mistake, check_remainder(tree.plain(), list(unreadable), variants))
         return None, [*unreadable.values(), *islice(rest, max(0, MAX_PROBLEMS - len(unreadable)))][:MAX_PROBLEMS]
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
-    if all(source.revision == REVISION for source in tree.sources):  # earlier releases accepted more names
+    if not tree.at(("name",)).is_stored:  # earlier releases let a file take more names
         errors = errors or list(islice(colliding_metrics(file), MAX_PROBLEMS))
     if not errors and tree.has_blanks():
         from splitbrain.experiments.define.spec.blank_keys import blank_errors  # lazy: few files have any

@@ -45,6 +45,10 @@ class Counted(Protocol):
         """The number of operations that were answered in time."""
 
     @property
+    def succeeded(self) -> int:
+        """The number of those that ended with ok."""
+
+    @property
     def rejected(self) -> int:
         """The number of operations that a server refused: they had no effect, and show nothing about the state."""
 
@@ -89,6 +93,10 @@ class CountedColumns:
     @property
     def answered(self) -> int:
         return int(self._operations.answered.sum())
+
+    @property
+    def succeeded(self) -> int:
+        return int((self._operations.answered & (self._operations.outcome == OUTCOMES.index("ok"))).sum())
 
     @property
     def rejected(self) -> int:
@@ -199,6 +207,10 @@ class CountedGroup:
     @property
     def answered(self) -> int:
         return sum(count for (_, _, answered), count in self._ends.items() if answered)
+
+    @property
+    def succeeded(self) -> int:
+        return sum(count for (outcome, _, answered), count in self._ends.items() if answered and outcome == "ok")
 
     @property
     def rejected(self) -> int:

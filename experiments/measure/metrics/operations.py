@@ -58,8 +58,8 @@ OPERATIONS = (
     Metric(
         "ok",
         "count",
-        "operations that ended with ok",
-        lambda sample: sample.counted.count("ok"),
+        "operations that got a valid response, and ended with ok",
+        lambda sample: sample.counted.succeeded,
         "higher",
         0.05,
         labels=BY,

@@ -1,10 +1,13 @@
 """Whether any request of a run succeeded. A refusal counts as an answer, so refusing them all looks perfect."""
 
+from itertools import compress
+
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.verdict import Verdict
 from splitbrain.experiments.measure.expect.judgement import expects_failure
 from splitbrain.experiments.measure.recording import Recording
+from splitbrain.experiments.measure.recording.answers import answered_in, with_answers
 from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import measured
 from splitbrain.experiments.text.plurals import counted
@@ -33,11 +36,13 @@ def success_verdict(plan: Plan, run: Recording) -> Verdict | None:
 
 
 def _has_success(run: Recording) -> bool:
+    """A request has failed if only the heal at the end of the run let it end with ok."""
     begin_ns, end_ns = measured(run)
     if isinstance(run.history, LongHistory):
-        query = "SELECT 1 FROM history WHERE outcome = 'ok' AND intended_ns >= ? AND intended_ns < ? LIMIT 1"
-        return bool(list(run.history.ask(query, begin_ns, end_ns)))
-    return any(sent.outcome == "ok" and begin_ns <= sent.intended_ns < end_ns for sent in run.history)
+        query = "SELECT 1 FROM history WHERE answered AND outcome = 'ok' AND intended_ns >= ? AND intended_ns < ?"
+        return bool(list(with_answers(run).ask(f"{query} LIMIT 1", begin_ns, end_ns)))
+    answered = compress(run.history, answered_in(run))
+    return any(sent.outcome == "ok" and begin_ns <= sent.intended_ns < end_ns for sent in answered)
 
 
 def _expects_failed_requests(plan: Plan) -> bool:

@@ -25,6 +25,7 @@ from splitbrain.experiments.results.store.summary import Summary
 
 CORRECTED = (
     "operations",
+    "ok",
     "failed",
     "unanswered",
     "availability",

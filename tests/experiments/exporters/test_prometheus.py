@@ -58,7 +58,7 @@ def test_prometheus_counts_the_operations_that_the_run_counts(backfilled: Backfi
     metrics = backfilled.run.summary.metrics
     counted = backfilled.server.values("sum by (outcome) (splitbrain_operations_total)", at_s=backfilled.end_s + 1)
     by_outcome = {"ok": metrics["ok"], "info": metrics["unknown_outcomes"]}
-    by_outcome["fail"] = metrics["operations"] - sum(by_outcome.values())
+    by_outcome["fail"] = metrics["operations"] - metrics["unsent"] - sum(by_outcome.values())
     assert counted == {f"outcome={outcome}": count for outcome, count in by_outcome.items() if count}
 
 

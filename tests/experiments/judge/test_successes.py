@@ -70,5 +70,12 @@ def test_a_success_in_the_warm_up_does_not_count(tmp_path):
     assert outcomes == [True, False]
 
 
+def test_a_response_that_only_the_final_heal_allowed_is_no_success(tmp_path):
+    system, chaos = {"use": f"{tmp_path}/closed.py:Open"}, [{"at": "100ms", "pause": "all"}]
+    (run,) = run_of(tmp_path, system=system, warm_up="200ms", chaos=chaos).runs
+    assert any(sent.outcome == "ok" and sent.intended_ns > 200e6 for sent in run.recording().history)
+    assert (run.ok, run.metrics["ok"], run.metrics["failed"]) == (False, 0, run.metrics["operations"])
+
+
 def test_the_metrics_of_outcomes_exist():
     assert METRICS.keys() >= HALF_SUCCEED.keys()

@@ -76,9 +76,10 @@ def test_where_an_expectation_applies(line, where):
 
 def test_a_line_that_names_a_fault_applies_wherever_a_step_has_that_name():
     renamed = [step | {"name": "other"} for step in steps("crash")]
-    scenarios = FILE["scenarios"] | {"renamed": renamed}
+    block = {"name": "crash", "at": "1s", "together": [{"for": "500ms", "pause": "n1"}]}
+    scenarios = FILE["scenarios"] | {"renamed": renamed, "block": [block]}
     found = plans(FILE | {"scenarios": scenarios, "chaos": steps("crash"), "expect": ["failed[during=crash] == 0"]})
-    assert names(plan for plan in found if plan.expect) == ["down", "own"]
+    assert names(plan for plan in found if plan.expect) == ["down", "block", "own"]
 
 
 def test_the_results_of_what_stays_with_the_own_schedule_say_so(tmp_path):

@@ -1,12 +1,14 @@
 """Decides in which scenarios each expectation and claim of a file must hold."""
 
 from collections.abc import Iterator, Sequence
+from itertools import product
 from typing import TypeAlias
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.define.scenario import ScenarioPlan
 from splitbrain.experiments.define.spec.document import Tree
+from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.models import ClaimFile, ExperimentFile
 from splitbrain.experiments.define.spec.overrides import EXTENDS
 from splitbrain.experiments.define.spec.phase_checks import fault_labels
@@ -78,9 +80,11 @@ class Scopes:
 
 
 def _faults_in(file: ExperimentFile) -> Iterator[FaultLabel]:
+    """A block's name counts too. It has no phases, so a line that names it is unknown there, and not left out."""
     for name, kind in fault_labels(file):
-        yield from ((phase, name) for phase in PHASES)
+        yield from product(PHASES, [name])
         yield "fault", kind
+    yield from product(PHASES, (step.name for _, step in every_step(schedule_of(file)) if step.name))
 
 
 def _faults_named(references: Sequence[expect.Reference]) -> Iterator[FaultLabel]:
