@@ -14,8 +14,8 @@ from splitbrain.experiments.measure.metrics import METRICS
 
 RUN_KEYS = [
     "run", "dir", "experiment", "variant", "fabric", "seed", "params", "digest", "verdicts", "expect", "metrics",
-    "messages", "wall_s", "virtual_s", "harms", "usual_harms", "outages", "exits", "start_harms", "as_usual",
-    "periods",
+    "messages", "wall_s", "virtual_s", "no_value", "harms", "usual_harms", "outages", "exits", "start_harms",
+    "as_usual", "periods",
 ]  # fmt: skip
 
 

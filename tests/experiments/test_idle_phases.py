@@ -37,6 +37,7 @@ def test_some_phase_must_send():
 @pytest.mark.parametrize(("other_rate", "is_unknown"), [(50, False), (0, True)])
 def test_the_harm_of_a_fault_is_unknown_only_if_all_are_idle(tmp_path, other_rate, is_unknown):
     workloads = [{"name": "load", **phases(50, 0)}, {"name": "other", **phases(50, other_rate)}]
-    file = write(tmp_path, yaml.safe_dump(BASE | {"workload": workloads, "chaos": [{"at": "2s", "kill": "follower"}]}))
+    chaos = [{"at": "2s", "kill": "follower", "allow_empty": True}]
+    file = write(tmp_path, yaml.safe_dump(BASE | {"workload": workloads, "chaos": chaos}))
     out = splitbrain("run", file, store=tmp_path / "runs").out
     assert ("killed\n  no requests\n" if is_unknown else "killed: no impact\n") in out

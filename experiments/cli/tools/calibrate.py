@@ -17,7 +17,7 @@ from splitbrain.experiments.views.terminal.output_paths import OutputFile
 
 
 @click.command
-@click.argument("file", type=OutputFile(), default=Path("machine.yaml"))
+@click.argument("file", type=OutputFile(dir_okay=True), default=Path("machine.yaml"))
 @answering
 def calibrate(file: Path) -> Answer:
     """Measure what messages, handlers and syncs cost on this machine, and write that to FILE (machine.yaml).
@@ -29,7 +29,7 @@ def calibrate(file: Path) -> Answer:
     splitbrain run leader-election --set cluster.capacity=machine.yaml
     """
     folder = Path.cwd() if file == STANDARD_OUTPUT else file.absolute().parent  # its disk is measured
-    if not folder.is_dir():
+    if (file != STANDARD_OUTPUT and file.is_dir()) or not folder.is_dir():
         raise BadRequest(f"{file} can't be written: name a file in an existing folder")
     guard_output(file, "capacity")
     from splitbrain.benchmarks.calibration import measure, times_by_name

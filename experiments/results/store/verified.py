@@ -107,13 +107,17 @@ def _compare_counts(run: StoredRun, seconds: Path | None) -> None:
         raise DamagedRun(history, "the times of an operation contradict each other")
     counted = f"FROM {parquet.FILE} WHERE intended_ns >= {run.plan.warm_up_ns}"
     sent = "sum(TRY_CAST((fields->>'sent') AS BIGINT))"
+    metrics = run.stored_summary.metrics if run.stored_summary else {}
+    # Today's `operations` includes the unsent requests, and `ok` leaves out responses that count as failed.
+    is_of_today = run.stored_summary is not None and not run.stored_summary.has_old_metrics
+    margins = {"operations": metrics.get("unsent", 0), "ok": metrics.get("failed", 0)} if is_of_today else {}
     for metric, path, query in (
         ("operations", history, f"SELECT count(*) {counted}"),
         ("ok", history, f"SELECT count(*) {counted} AND outcome = 'ok'"),
         ("messages_sent", events, f"SELECT {sent} FROM {parquet.FILE} WHERE kind = 'Traffic'"),
     ):
-        stored = run.stored_summary.metrics.get(metric) if run.stored_summary else None
-        if stored is not None and stored != (recounted := _count(query, path)):
+        stored = metrics.get(metric)
+        if stored is not None and abs(stored - (recounted := _count(query, path))) > margins.get(metric, 0):
             raise DamagedRun(run.path, f"{metric} is {stored:.0f} in {SUMMARY}, and {recounted} by {path.name}")
 
 

@@ -11,8 +11,8 @@ from splitbrain.cluster.whole_files import STANDARD_OUTPUT
 class OutputFile(click.Path):
     """A file that a command writes. If that is standard output, `answering` prints all else to standard error."""
 
-    def __init__(self) -> None:
-        super().__init__(path_type=Path, dir_okay=False)
+    def __init__(self, *, dir_okay: bool = False) -> None:
+        super().__init__(path_type=Path, dir_okay=dir_okay)
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         return STANDARD_OUTPUT if value == "-" else super().convert(value, param, ctx)

@@ -101,8 +101,8 @@ def test_a_written_pause_or_a_phase_without_requests_is_no_loss(tmp_path, text):
 
 @pytest.mark.parametrize(
     ("line", "holds"),
-    [("a.ok >= b.ok", "unknown"), ("a.ok > b.ok", False), ("b.ok >= c.ok", True), ("ok > 0 in 50% of runs", True),
-     ("ok > 0 in 90% of runs", "unknown")],
+    [("a.ok >= b.ok", "unknown"), ("a.ok > b.ok", False), ("b.ok >= c.ok", True), ("ok > 0 in 50% of runs", "unknown"),
+     ("b.ok > 0 in some run", True)],
 )  # fmt: skip
 def test_a_line_about_several_runs_gets_no_pass_from_one_that_lost_clients(tmp_path, line, holds):
     plans = plans_of(tmp_path, f"{FILE}variants: {{a: {{}}, b: {{}}, c: {{}}}}\nexpect: [{line}]")

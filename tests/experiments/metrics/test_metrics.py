@@ -55,7 +55,6 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
     if f"operations{label}" not in found:
         assert mine == [], "a function that nobody called has no row"
         return
-    assert found[f"operations{label}"] == len(mine)
     for metric, outcome in (("ok", "ok"), ("unknown_outcomes", "info")):
         assert found[f"{metric}{label}"] == sum(one.outcome == outcome for one in mine)
     assert found[f"rejected{label}"] == sum(one.outcome == "fail" and not answered(one) for one in mine)
@@ -66,6 +65,7 @@ def test_counts_throughput_and_availability(history: list[Operation], unsent: li
     lost = [one for one in unsent if one.intended_ns >= WARM_UP_MS * MS]
     lost = [one for one in lost if "region=" not in label or TOPOLOGY.regions[one.node] in label]
     its_lost = found[f"failed{label}"] - sum(not answered(one) for one in mine)
+    assert found[f"operations{label}"] == len(mine) + its_lost
     if "op=" in label:  # the functions share them
         other = label.replace("read", "WRITE").replace("write", "read").lower()
         others_lost = (found.get(f"failed{other}") or 0) - sum(not answered(one) for one in counted(history, other))

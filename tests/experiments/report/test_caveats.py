@@ -22,10 +22,11 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "failed": 1537.0}
         ("availability >= 95%", ["1,490 operations were never sent"]),
         ("a: uptime >= 95%", ["1,490 operations were never sent"]),
         (
-            "a.latency_p99_ms <= 2 * b.latency_p99_ms[answered=true]",
+            "a.latency_p99_ms > 1s",
             ["this leaves out 1,537 operations that got no response or an error, or found no free client"],
         ),
         ("latency_p99_ms <= 1s", []),
+        ("a.latency_p99_ms <= 2 * b.latency_p99_ms[answered=true]", []),
         ("latency_p99_ms[answered=true] <= 1s", []),
         ("elections <= 3", []),
         ("linearizable is valid", []),

@@ -219,8 +219,14 @@ def test_a_mistake_is_named_with_its_line_its_path_and_what_would_be_right(tmp_p
 
 
 def test_shares_that_a_plain_number_can_bound_are_compared_with_it(tmp_path: Path) -> None:
-    lines = "[availability >= 0.95, availability <= 1, 150% >= availability, elections >= 95]"
+    lines = "[availability >= 0.95, availability >= 1, 150% >= availability, elections >= 95]"
     assert len(load(tmp_path, file_with(expect=lines)).points) == 1
+
+
+@pytest.mark.parametrize("line", ["stale_reads_share < 1", "1 >= stale_reads_share"])
+def test_an_upper_limit_of_1_on_a_share_suggests_a_percentage(tmp_path: Path, line: str) -> None:
+    (problem,) = problems(tmp_path, file_with(expect=f"[{line}]"))
+    assert "write 1%" in problem.message
 
 
 def test_all_mistakes_are_told_at_once_in_the_order_of_their_lines(tmp_path: Path) -> None:

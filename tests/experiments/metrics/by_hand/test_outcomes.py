@@ -25,7 +25,7 @@ UNSENT = [unsent(999), unsent(1_000), unsent(8_000, EU)]
 
 def test_operations_count_if_they_are_due_after_the_warm_up():
     metrics = metrics_of(HISTORY, abandoned=UNSENT)
-    assert metrics["operations"] == 10
+    assert metrics["operations"] == 10 + 2  # sent and unsent
     assert metrics["ok"] == 4
     assert metrics["failed"] == 3 + 1 + 2  # with an error, without a reply, and never sent
     assert metrics["refused_share"] == 1 / 12

@@ -24,7 +24,7 @@ OF_REQUESTS = (
     *("latency_mean_ms", "latency_p50_ms", "latency_p90_ms", "latency_p95_ms", "latency_p99_ms"),
     *("latency_p99_9_ms", "latency_max_ms"),
 )
-WITH_UNSENT = ("availability", "failed", "refused_share")  # an unsent operation has no true function
+WITH_UNSENT = ("operations", "availability", "failed", "refused_share")  # an unsent operation has no true function
 COVERS = (
     *OF_REQUESTS,
     *("calls_made", "queue_p99_ms", "work_p99_ms", "utilisation_max", "utilisation_min", "queue_depth_max"),
@@ -121,7 +121,7 @@ def truth_of(requests: list[Request]) -> dict[str, float | None]:
         most = max(most, open_)
     oks = [one for one in requests if one.function is not None and one.error is None]
     return {
-        "operations": len(sent),
+        "operations": len(counted),
         "ok": errors["ok"],
         "failed": len(counted) - len(took),
         "refused_share": sum(one.error == "refused: read-only" for one in sent) / len(counted) if counted else None,
