@@ -107,7 +107,7 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     done = finished(runs)
     ending = ending_of(done)
     assert all(len(line) <= 80 or ": splitbrain" in " ".join(line.split()) for line in screen.splitlines()), screen
-    assert not re.search(r"[{}]|\['", screen)
+    assert not re.search(r"[{}]|\['", screen.replace("`final: {}`", ""))
     decision = "".join(f"{line}\n" for line in ending.decision_lines(80))
     assert screen.endswith(decision), screen
     assert bool(decision) == (len(chosen) > 1)

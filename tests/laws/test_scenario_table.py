@@ -41,7 +41,7 @@ BASE = {
 }
 DESIGNS = {"one": {}, "both": {"system": {"dynamo": {"n": 2, "r": 1, "w": 2}}}}
 CUT = [{"at": "500ms", "for": "1500ms", "partition": {"between": ["n1", "n2"]}}]
-MISS = [{"at": "1s", "for": "1us", "partition": {"between": ["n1", "n2"]}}]
+MISS = [{"at": "1s", "for": "1us", "allow_empty": True, "partition": {"between": ["n1", "n2"]}}]
 SCENARIOS = {"calm": [], "cut": CUT, "miss": MISS}
 # Each request stands for half of the time to its two neighbours. In each window of 50 requests, those from the first
 # unserved one to the last share their time equally.
@@ -205,7 +205,7 @@ def test_a_design_that_answers_nobody_has_no_downtime_of_zero(tmp_path):
     calm, cut, _ = splitbrain.run(BASE | {"workload": workload, "scenarios": SCENARIOS}, store=tmp_path).scenarios()
     assert calm["downtime_ms"] > 2000
     assert cut["downtime_ms"] is None
-    assert [harm["kind"] for harm in cut["usual_harms"]] == ["failed"]
+    assert [harm["kind"] for harm in cut["usual_harms"]] == ["failed", "check"]  # no request succeeded
 
 
 def test_users_who_are_always_down_hide_no_others(group):

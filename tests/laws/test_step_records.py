@@ -1,7 +1,7 @@
 """Each written step was injected as often as written, or its record and its views say otherwise.
 
 The generator counts what it writes, and SQL counts the injections in the events, by the steps' names.
-The crash of a server that is already down does not count.
+The crash of a server that is already down does not count. Nor do a step's injections if none of them was measured.
 """
 
 from random import Random
@@ -17,11 +17,18 @@ INJECTIONS = """
         SELECT time_ns, (fields->>'number')::INT AS number, fields->>'step' AS step,
             CASE WHEN (fields->>'fault') = 'crash' THEN fields->>'nodes' END AS crashed
         FROM events WHERE kind = 'FaultInjected'
-    ), healed AS (SELECT time_ns, (fields->>'number')::INT AS number FROM events WHERE kind = 'FaultHealed')
-    SELECT step, count(*) FROM injected later WHERE NOT EXISTS (
-        FROM injected earlier JOIN healed USING (number)
-        WHERE earlier.crashed = later.crashed AND earlier.number < later.number AND healed.time_ns > later.time_ns
-    ) GROUP BY step
+    ), healed AS (SELECT time_ns, (fields->>'number')::INT AS number FROM events WHERE kind = 'FaultHealed'),
+    measured AS (
+        SELECT step, number FROM injected JOIN healed USING (number) JOIN history
+        ON ended_ns >= injected.time_ns
+           AND (intended_ns < healed.time_ns OR (crashed IS NOT NULL AND healed.time_ns - injected.time_ns = 100e6))
+        WHERE healed.time_ns - injected.time_ns IN (100e6, 700e6)
+    ), effective AS (
+        FROM injected later WHERE NOT EXISTS (
+            FROM injected earlier JOIN healed USING (number)
+            WHERE earlier.crashed = later.crashed AND earlier.number < later.number AND healed.time_ns > later.time_ns)
+    )
+    SELECT step, count(*) FROM effective GROUP BY step HAVING bool_or(number IN (SELECT number FROM measured))
 """
 FILE = {
     "name": "drawn",

@@ -48,7 +48,8 @@ def test_a_verdict_names_the_wrong_answer(workload, mistake, reason, tmp_path):
     [invalid] = [verdict for verdict in verdicts if verdict.valid is False]
     assert re.search(reason, invalid.reason), invalid.reason
     assert invalid.violations[0].nodes
-    assert all("see servers-up" in verdict.reason for verdict in verdicts if verdict.valid == "unknown")
+    unknown = (verdict.reason for verdict in verdicts if verdict.valid == "unknown")
+    assert all(re.search("see servers-up|none of .* succeeded", reason) for reason in unknown)
 
 
 @pytest.mark.parametrize(("workload", "code"), [("broadcast", 13), ("pn-counter", 1000)])

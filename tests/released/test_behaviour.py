@@ -12,10 +12,13 @@ from splitbrain.experiments.define.revision import REVISION
 RECORDED = json.loads(lzma.decompress((LAST / "behaviour.json.xz").read_bytes()))
 SUBCLASSES = ("subclass-raft", "subclass-dynamo")
 MARKS = {"commands": pytest.mark.smoke, "files": pytest.mark.smoke, "catalog": pytest.mark.costly}
-WITHDRAWN = ("python planned('log-shipping-vs-postgres'",)
-"""The beginnings of the steps that the changelog withdraws."""
-DELETED_METRIC = re.compile(r"(?<![\w-])unanswered(?![\w-])")
-"""The changelog also withdraws the facts that name this."""
+WITHDRAWN_STEPS = ("compare before before --fail-on change",)
+"""The steps that the changelog withdraws."""
+WITHDRAWN_FACTS = re.compile(
+    r"(?<![\w-])(unanswered|writes_(lost|lost_is_bound|overwritten)|resurrected|siblings_false)(?![\w-])"
+    r"|\.(emulated|postgres)-a?sync with 1 workloads"
+)
+"""It also withdraws the metric `unanswered`, losses without final reads, and the register of one built-in file."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED
@@ -34,8 +37,8 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
     scenario = RECORDED[name]
     today = observed(input_of(scenario), tmp_path)
     lost = {step: set(facts) - today[step] for step, facts in scenario["facts"].items()}
-    lost = {step: facts for step, facts in lost.items() if not step.startswith(WITHDRAWN)}
-    lost = {step: {fact for fact in facts if not DELETED_METRIC.search(fact)} for step, facts in lost.items()}
+    lost = {step: facts for step, facts in lost.items() if step not in WITHDRAWN_STEPS}
+    lost = {step: {fact for fact in facts if not WITHDRAWN_FACTS.search(fact)} for step, facts in lost.items()}
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

@@ -17,7 +17,12 @@ def percent_left_out(line: expect.Expectation) -> Iterator[str]:
     left, operator, right = line.claim
     for side, opposite, upper_limits in ((left, right, ("<", "<=")), (right, left, (">", ">="))):
         if is_share(side) and isinstance(opposite, Number):
-            yield from beyond_shares(opposite, is_upper_limit=operator in upper_limits)
+            yield from beyond_shares(opposite, is_upper_limit=operator in upper_limits and not _is_success(side))
+
+
+def _is_success(expression: Expression) -> bool:
+    """`availability < 1` is the usual way to ask whether any request failed."""
+    return isinstance(expression, expect.Reference) and metric_definition(expression.name).better == "higher"
 
 
 def beyond_shares(number: Number, *, is_upper_limit: bool = False) -> Iterator[str]:

@@ -11,7 +11,6 @@ import numpy as np
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.columns import in_columns
 from splitbrain.experiments.measure.users.constants import REFUSED
-from splitbrain.experiments.measure.users.omitted import omitted_requests
 from splitbrain.experiments.measure.users.outages import outages_in
 from splitbrain.experiments.measure.users.requests import OK, Group, Requests, merged
 from splitbrain.experiments.measure.users.spans import clipped
@@ -95,6 +94,8 @@ class Totals:
 
     @cached_property
     def _omitted(self) -> dict[Group, Requests]:
+        from splitbrain.experiments.measure.users.omitted import omitted_requests  # lazy: only for closed loops
+
         return omitted_requests(self.table)
 
     def _count(self, group: Group, spans: Sequence[Span]) -> Counts:

@@ -15,7 +15,7 @@ from splitbrain.experiments.measure.recording.long_history import LongHistory
 from splitbrain.experiments.measure.recording.span import Span, measured
 from splitbrain.experiments.results.judge.shortfalls import Shortfall, longer_run
 
-INSTANT_NS = 100 * MS  # a fault that ends by itself within this time, as `restart` does by default, is instant
+INSTANT_NS = 100 * MS  # stopping a node for no longer is instant, like `restart`: what counts is what comes after
 AFTER_WARM_UP = "begin it later, or shorten warm_up"
 MORE_REQUESTS = "raise the rate of requests"
 
@@ -74,6 +74,8 @@ def _span_of(fault: FaultRecord, step: Step, run: Recording) -> Span:
 def _is_instant(fault: FaultRecord, step: Step) -> bool:
     if fault.traits.is_momentary or fault.healed_ns == fault.injected_ns:
         return True
+    if fault.traits.stops and step.for_ns is not None:
+        return step.for_ns <= INSTANT_NS
     built_in = built_in_fault(step)
     return built_in is not None and built_in.ends_with_its_moves and built_in.moves_ns(len(fault.nodes)) <= INSTANT_NS
 

@@ -219,7 +219,7 @@ def test_a_mistake_is_named_with_its_line_its_path_and_what_would_be_right(tmp_p
 
 
 def test_shares_that_a_plain_number_can_bound_are_compared_with_it(tmp_path: Path) -> None:
-    lines = "[availability >= 0.95, availability >= 1, 150% >= availability, elections >= 95]"
+    lines = "[availability >= 0.95, availability <= 1, 150% >= availability, elections >= 95]"
     assert len(load(tmp_path, file_with(expect=lines)).points) == 1
 
 

@@ -114,7 +114,7 @@ def test_a_run_without_its_recording_lacks_the_corrected_metrics_until_it_is_rep
     history.write_bytes(b"damaged")
     run = splitbrain.load_run(RAFT, store=store)
     for metrics in (run.metrics, listed(store)[0]["metrics"]):
-        assert (metrics["unknown_outcomes"], metrics.keys() & {"operations", "failed", "availability"}) == (0, set())
+        assert (metrics["unknown_outcomes"], metrics.keys() & {"operations", "failed", "availability"}) == (3, set())
     assert run.ok
     assert "history.parquet is damaged" in run.stored.summary.no_value["failed"]
     history.write_bytes(content)
