@@ -23,7 +23,9 @@ from splitbrain.experiments.define.plan.code_digest import syntax_of
 from splitbrain.experiments.define.revision import REVISION
 from splitbrain.experiments.define.spec.finding_header import header_of
 from splitbrain.experiments.measure.checkers.table import needs_final_reads
+from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import METRICS, metric_definition
+from splitbrain.experiments.measure.metrics.phases import PHASES
 from splitbrain.experiments.results.judge import judge_run
 from splitbrain.experiments.results.store.user_code import kept_code
 
@@ -53,7 +55,7 @@ SIMULATED = [
 WITHOUT_SERVERS = ("8c98307", "d2d33dd", "3bfab59")
 """Releases whose histories lack the column `server`."""
 REDEFINED = (
-    *("failed", "unanswered", "availability", "longest_outage_ms"),
+    *("operations", "ok", "failed", "unanswered", "availability", "longest_outage_ms"),
     *(name for name, metric in METRICS.items() if metric.needs_final_reads),
 )
 """The metrics whose stored values give way to today's."""
@@ -177,7 +179,8 @@ def test_a_run_is_read_whole(folder, expected, tmp_path):
         "metrics": len(stored),
         "latency_p50_ms": run.metrics.get("latency_p50_ms"),
     } == expected
-    changed = {name.partition("[")[0] for name, _ in stored.items() - run.metrics.items()}
+    names = (MetricName.parse(name) for name, _ in stored.items() - run.metrics.items())
+    changed = {name.metric for name in names if not any(map(name.get, PHASES))}  # phases are redefined too
     keeps_last_write = any(service.keeps_last_write for service in recording.known_of.values())
     assert changed <= {*REDEFINED, *(OF_STALE_READS if keeps_last_write else ())}
     if run.stored.plan.final is None:
