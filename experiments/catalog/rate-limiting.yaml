@@ -61,6 +61,7 @@ claim:
     input: each of 10 servers admits 100/s
 expect:
   - "none: availability[workload=others] <= 30%" # one customer takes down the rest
+  - "none, central-dies-open, central-dies-closed: availability <= 30%" # the greedy customer gains nothing either
   - "local: availability[workload=others] >= 99%"
   # A tenth of the rate per server enforces the limit without any call. But some requests of the others are refused too, though they
   # use only half their limit, because their requests are not spread evenly over the servers.
