@@ -111,7 +111,7 @@ def test_a_task_without_the_folder_gives_the_same_run(tmp_path, monkeypatch):
     with UserImports():
         run = splitbrain.run("shop.yaml", store=tmp_path / "runs").runs[0]
         plan, sent = run.stored.plan, Sent(f"splitbrain-{os.getpid()}", None, str(mine))
-        task = pack((run_task, RunTask(plan, "g", None)), sent), archive_of(user_files(plan))
+        task = pack((run_task, RunTask(plan, "g", None)), sent), archive_of(user_files(plan, [mine]))
     monkeypatch.chdir(tmp_path)
     shutil.rmtree(mine)
     printed = subprocess.check_output([sys.executable, "-c", WORKER], input=pickle.dumps(task))
