@@ -7,7 +7,7 @@ from support.histories.long import lengthened
 from support.histories.timelines import fail, info, ok, recording, unsent
 
 from splitbrain.experiments.measure.metrics import METRICS, Sample, after_warm_up, columns
-from splitbrain.experiments.measure.metrics.operations import percentiles_of_all
+from splitbrain.experiments.measure.metrics.all_requests import percentiles_of_all
 from splitbrain.experiments.measure.metrics.shared_counts import SharedCounts
 
 HISTORY = [
