@@ -23,18 +23,18 @@ def percentiles_of_all(sample: Sample, label: str) -> dict[str, float]:
     per_milles = PER_MILLE_IN_PHASES if sample.phase else PER_MILLE
     if (requests := with_omitted_requests(sample)) is not None:
         values = _of_table(requests, per_milles)
-    elif failed(sample):
-        values = _of_history(sample, per_milles)
+    elif unanswered := failed(sample):
+        values = _of_history(sample, per_milles, unanswered)
     else:
         return {}
     labels = ",".join(filter(None, (label, OF_ALL_REQUESTS)))
     return {f"{name}[{labels}]": value for name, value in values.items() if value is not None and value < inf}
 
 
-def _of_history(sample: Sample, per_milles: Mapping[str, int]) -> dict[str, float | None]:
+def _of_history(sample: Sample, per_milles: Mapping[str, int], unanswered: int) -> dict[str, float | None]:
     values: dict[str, float | None] = {"operations": scheduled(sample)}
     for name, per_mille in per_milles.items():
-        values[name] = in_ms(sample.counted.latency_ns(per_mille, unanswered=failed(sample)))
+        values[name] = in_ms(sample.counted.latency_ns(per_mille, unanswered=unanswered))
     return values
 
 

@@ -13,6 +13,7 @@ from splitbrain.experiments.measure.metric_name import MetricName
 from splitbrain.experiments.measure.metrics import outages
 from splitbrain.experiments.measure.metrics.outages import Span, measured
 from splitbrain.experiments.measure.recording import FaultRecord, Recording
+from splitbrain.experiments.measure.recording.long_history import ENDLESS_NS
 from splitbrain.experiments.measure.users.spans import clipped, union
 from splitbrain.experiments.measure.users.windows import RECOVERY_NS, fault_label, numbered
 
@@ -103,16 +104,18 @@ def _labelled_spans(run: Recording) -> Iterator[tuple[tuple[str, str], Span]]:
     """The time before, during and after each injection, under its step's name and, if that repeats, its number."""
     yield STEADY, steady_state(run)
     injections = Counter(step for step, _, _ in numbered(run.faults))
-    starts_ns = sorted(fault.injected_ns for fault in run.faults)
-    heals_ns = sorted(end_ns for fault in run.faults if (end_ns := run.fault_end_ns(fault)) > fault.injected_ns)
+    # The first and the last entry lie beyond every phase, so that each injection has neighbours.
+    starts_ns = [-STAY_NS, *sorted(fault.injected_ns for fault in run.faults), ENDLESS_NS]
+    ends_ns = (end_ns for fault in run.faults if (end_ns := run.fault_end_ns(fault)) > fault.injected_ns)
+    heals_ns = [-STAY_NS, *sorted(ends_ns)]
     for index, (step, occurrence, fault) in enumerate(numbered(run.faults)):
         start_ns, healed_ns = fault.injected_ns, run.fault_end_ns(fault)
-        last_start_ns = starts_ns[: bisect_left(starts_ns, start_ns)][-1:]
-        last_heal_ns = heals_ns[: bisect_right(heals_ns, start_ns)][-1:]
-        next_start_ns = starts_ns[bisect_left(starts_ns, max(start_ns + 1, healed_ns)) :][:1]
+        last_start_ns = starts_ns[bisect_left(starts_ns, start_ns) - 1]
+        last_heal_ns = heals_ns[bisect_right(heals_ns, start_ns) - 1]
+        next_start_ns = starts_ns[bisect_left(starts_ns, max(start_ns + 1, healed_ns), hi=len(starts_ns) - 1)]
         is_numbered = injections[step] > 1 and index < MEASURED
         for name in (step, f"{step}#{occurrence}") if is_numbered else (step,):
-            yield ("before", name), Span(max([start_ns - STAY_NS, *last_start_ns, *last_heal_ns]), start_ns)
+            yield ("before", name), Span(max(start_ns - STAY_NS, last_start_ns, last_heal_ns), start_ns)
             if not fault.traits.is_momentary:
                 yield ("during", name), Span(start_ns, healed_ns)
-            yield ("after", name), Span(healed_ns, min([healed_ns + STAY_NS, *next_start_ns]))
+            yield ("after", name), Span(healed_ns, min(healed_ns + STAY_NS, next_start_ns))

@@ -107,7 +107,7 @@ class _Counter:
         if recording.whole:
             recording = replace(recording, duration_ns=recording.end_ns)
         table = table_with(recording, {})
-        if with_omitted:
+        if with_omitted and table.closed_loops:
             omitted = omitted_requests(table_with(self._recording, {}))
             of_both = {group: merged([table.requests[group], rows]) for group, rows in omitted.items()}
             table = dataclasses.replace(table, requests={**table.requests, **of_both})

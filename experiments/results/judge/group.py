@@ -1,6 +1,6 @@
 """Decides whether a group of runs is ok. All commands, the pages and the library call `judgement_of`.
 
-A group is ok only if each of its designs holds, so the exit code, the decision and `tip` can't disagree.
+The decision and `tip` ask `design_holds`. A group is ok only if that is true of each of its designs.
 """
 
 from collections.abc import Iterable, Sequence

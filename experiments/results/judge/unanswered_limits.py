@@ -24,8 +24,8 @@ def why_unanswered(line: expect.Expectation, runs: Sequence[expect.GroupRun]) ->
 def _reason(
     line: expect.Expectation, latency: expect.Reference, runs: Sequence[expect.GroupRun], *, is_broken: bool
 ) -> str:
-    variants = line.variants or [latency.variant]
-    meant = [run for run in runs if variants == [None] or run.variant in variants]
+    variants = [latency.variant] if latency.variant else line.variants
+    meant = [run for run in runs if not variants or run.variant in variants]
     unmet = [run for run in meant if expect.judge_group(line._replace(share=None), [run])[0] is not True]
     counts = list(filter(None, (with_failures(latency, run.metrics) for run in unmet)))
     where = f" in {counted(len(counts), 'run')}" if len(runs) > 1 else ""

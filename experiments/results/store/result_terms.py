@@ -13,16 +13,7 @@ from splitbrain.experiments.results.store.limit_terms import sql_lines
 from splitbrain.experiments.results.store.run_result import RESULTS
 from splitbrain.experiments.results.store.setting_terms import NAME, unquoted
 
-OUTCOME_COLUMNS = (
-    "ok",
-    "state",
-    "stopped",
-    "too_small",
-    "digest",
-    "messages",
-    "wall_s",
-    "virtual_s",
-)  # of `runs`
+OUTCOME_COLUMNS = ("ok", "state", "stopped", "too_small", "digest", "messages", "wall_s", "virtual_s")  # of `runs`
 ANY_COLUMN = ("from", "columns", "runs")  # with these words, SQL can read a result without naming it
 
 

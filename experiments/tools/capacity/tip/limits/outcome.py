@@ -126,9 +126,8 @@ class Limits(NamedTuple):
             remarks += [f"{limit.design}: {phrase}" for phrase in limit.skipped()]
             if above := [self.sizes[index] for index in limit.exceptions()]:
                 remark = f"{limit.design}: not monotonic, it holds again at {', '.join(above)}"
-                if (
-                    limit.holds_at is None and above[0] != self.sizes[-1]
-                ):  # a few requests decide a share at a tiny size
+                # At a tiny size, a few requests decide a share.
+                if limit.holds_at is None and above[0] != self.sizes[-1]:
                     remark += f"; to search from there: --trigger {self.trigger}={above[0]}..{self.sizes[-1]}"
                 remarks.append(remark)
         return remarks
