@@ -29,7 +29,7 @@ from splitbrain.actors.node import Actor, Growing, Node, Stored, hook_of
 from splitbrain.actors.operator import CommandRefused
 from splitbrain.actors.protocols.raft.messages import OperatorsCommand
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.actors.protocols.raft.settings import CheckQuorum, RaftSettings
+from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.request import Command, IncarnationRequest, Redirect, Reply, Request, TimedRequest
 from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.service_caller import Asked
@@ -39,10 +39,8 @@ from splitbrain.actors.state.machine import Answer, StateMachine
 
 
 class GroupSettings(RaftSettings, frozen=True):
-    """Raft's settings, with other defaults: a leader that is cut off steps down, so that its clients find out."""
+    """Raft's settings, except that the log is compacted by default."""
 
-    pre_vote: bool = True
-    check_quorum: CheckQuorum = True
     snapshot_every: Int64 | None = 10_000
 
 

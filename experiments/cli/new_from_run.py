@@ -31,6 +31,7 @@ from splitbrain.experiments.define.spec.document import Tree, tree_of
 from splitbrain.experiments.define.spec.dumper import Dumper
 from splitbrain.experiments.define.spec.latency import HERE, WRITTEN
 from splitbrain.experiments.define.spec.load import read_extended, spec_of, with_overrides
+from splitbrain.experiments.define.spec.paper_defaults import with_paper_defaults
 from splitbrain.experiments.define.spec.relative_paths import map_paths, resolve_paths
 from splitbrain.experiments.define.spec.setting_text import duration_text
 from splitbrain.experiments.define.spec.stored_files import as_stored
@@ -151,7 +152,8 @@ def _trees(run: StoredRun, plan: Plan, path: Path) -> Iterator[Tree]:
             for file in (written, *_with_round_trips(written, plan)):
                 for tree in trees_of_plan(file, plan):
                     document = overrides.without(resolve_paths(tree, Path()), left_out).plain()
-                    document = own | with_paths(document, kept) | {"seed": plan.seed} | _expectations(plan)
+                    document = with_paper_defaults(with_paths(document, kept))
+                    document = own | document | {"seed": plan.seed} | _expectations(plan)
                     tree = tree_of(document, path.name)
                     if run.plan.revision < REVISION:
                         tree = as_stored(tree)

@@ -226,8 +226,18 @@ class RaftBase(Actor):
             self.report_ends()
         self.heard_ns = self.node.monotonic_ns()  # before a crash it may have promised a leader not to vote
         self.reset_election_timer()
-        if first_leader is not None and not self.node.incarnation:
+        if self.node.incarnation:
+            return
+        if first_leader is not None:
             self.begin_first_term(first_leader)
+        elif self.settings.early_election and self.term == 0:
+            self.skip_shortest_timeout()
+
+    def skip_shortest_timeout(self) -> None:
+        """A new server has no leader to wait for, and has promised nothing. The random part keeps candidates apart."""
+        shortest_ns = self.settings.election_timeout_ns[0]
+        self.heard_ns -= shortest_ns
+        self.node.set_timer("election", max(0, self.timeout_ns - shortest_ns))
 
     def first_candidates(self) -> Sequence[NodeId]:
         """The servers that may lead the initial configuration. Call it before the disk's configuration is loaded."""

@@ -1,8 +1,8 @@
 """Raft: servers elect a leader, which puts all commands into a log that a majority keeps; a key-value store on top.
 
 Source: Ongaro and Ousterhout, "In search of an understandable consensus algorithm" (extended version), 2014, whose
-section numbers the parts cite; "thesis" is Ongaro, "Consensus: bridging theory and practice", 2014. With its default
-settings this is the paper's figure 2, with a leader that pipelines and clients whose reads go through the log.
+section numbers the parts cite; "thesis" is Ongaro, "Consensus: bridging theory and practice", 2014. By default this is
+the paper's figure 2 with pre-vote and CheckQuorum, a leader that pipelines, and reads that go through the log.
 
 Each handler saves the persistent state that it changes (term, vote, log, snapshot); the node's barrier holds back every
 later message until that is durable. So a follower's reply implies that its log is durable, and also the leader's, since

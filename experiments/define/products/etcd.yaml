@@ -2,6 +2,7 @@
 system:
   raft:
     election_timeout: 1s..2s
+    early_election: false
     heartbeat: 100ms
     pre_vote: true
     reads: follower

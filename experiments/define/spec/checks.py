@@ -11,6 +11,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos import conditions
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.models.latency import without_zone
+from splitbrain.cluster.topology import ALONE
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.spec.condition_checks import never_logged
 from splitbrain.experiments.define.spec.final_checks import check_final
@@ -111,16 +112,16 @@ def _systems(file: ExperimentFile) -> Iterator[Finding]:
         yield ("system",), "`system` and `services` are alternatives; leave one out"
     elif file.services is not None:
         for name, service in file.services.items():
-            yield from _system(service, ("services", name))
+            yield from _system(file, name, service, ("services", name))
             if service.groups is not None:  # for raft, `groups` was already expanded
                 yield ("services", name, "groups"), "only raft can be many groups: groups: 8, raft: {}"
     elif file.system is not None:
-        yield from _system(file.system, ("system",))
+        yield from _system(file, ALONE, file.system, ("system",))
     else:
         yield (), f"name a system, such as system: raft; there are {', '.join(SYSTEMS)}, and services: for several"
 
 
-def _system(choice: Any, here: Path) -> Iterator[Finding]:
+def _system(file: ExperimentFile, service: str, choice: Any, here: Path) -> Iterator[Finding]:
     """Check that exactly one system is named, that its settings are consistent, and that its mutant exists."""
     names = [*chosen(choice, SYSTEMS), *(["use"] if choice.use is not None else [])]
     if len(names) != 1:
@@ -132,7 +133,7 @@ def _system(choice: Any, here: Path) -> Iterator[Finding]:
     if choice.mutant is not None and choice.use is None:
         yield (*here, "mutant"), f"this mutant goes with use; that of {names[0]} belongs in its settings"
     try:
-        system = system_in(choice, here)
+        system = system_in(file, service)
     except NoSuchClass as error:
         yield (*here, "use"), str(error)
         return

@@ -80,7 +80,8 @@ SIMILAR_SYSTEMS = {product: system for system, products in _PRODUCTS.items() for
 SKIPPED_SYNCS = "to skip syncs and then lose power, use the step {at: 5s, lost_writes: {nodes: all}, for: 5s}"
 _SYNC_SWITCHES = frozenset(("fsync", "sync", "no_fsync", "no_sync", "skip_fsync", "unsafe_no_fsync", "durable"))
 LIKE = "like"
-SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft"}
+PAPER = "paper"
+SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft", PAPER: "raft"}
 """The values of `like`, each with the system that takes it. Their settings are in experiments/define/products."""
 
 

@@ -53,7 +53,8 @@ def _without_etcd_model(file: ExperimentFile, likes: Sequence[Like]) -> Iterator
     for system in systems_of(file).values():
         if not isinstance(settings := system.settings, RaftSettings):
             continue
-        if any(like.path == system.path for like in likes) and (misfits := settings._misfits_with_product()):
+        asks_for_etcd = any((like.path, like.product) == (system.path, "etcd") for like in likes)
+        if asks_for_etcd and (misfits := settings._misfits_with_product()):
             yield from (((*system.path, key), message) for key, message in misfits)
             continue
         kind = running_class(system.name, planned_values(settings)) if system.name in SYSTEMS else system.kind

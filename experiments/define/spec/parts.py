@@ -24,6 +24,7 @@ from splitbrain.cluster.system_kinds import EMULATED, SystemKind, system_kind
 from splitbrain.cluster.topology import ALONE, Topology, with_racks
 from splitbrain.cluster.user_class import NoSuchClass, place_of
 from splitbrain.experiments.define.spec.client_pools import is_sizable, pool_shares
+from splitbrain.experiments.define.spec.election_timeouts import slowest_round_trip_ns, with_election_timeouts
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.define.spec.models import (
@@ -123,9 +124,13 @@ class WrongSettings(ValueError):
 
 def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
     """Parse the settings of a user-defined class, like those of built-in classes. Raises WrongSettings."""
+    return _own_settings_with_model(kind, given)[0]
+
+
+def _own_settings_with_model(kind: type[S], given: Mapping[str, Any] | None) -> tuple[S, FileModel]:
     try:
-        model = settings_model(kind)
-        return settings_of(kind, model.model_validate(given or {}))
+        model = settings_model(kind).model_validate(given or {})
+        return settings_of(kind, model), model
     except Unreadable as error:
         raise WrongSettings([(mistake.path, mistake.message) for mistake in error.mistakes]) from error
     except TypeError as error:  # no `Settings` class, or a field of a type that files can't express
@@ -255,8 +260,8 @@ def system_of(file: ExperimentFile) -> ChosenSystem:
 def systems_of(file: ExperimentFile) -> dict[str, ChosenSystem]:
     """Service -> its system; a file with `system:` has one service, called n. Raises as `system_in`."""
     if file.services is None:
-        return {ALONE: system_in(file.system, ("system",))}
-    systems = {name: system_in(service, ("services", name)) for name, service in file.services.items()}
+        return {ALONE: system_in(file, ALONE)}
+    systems = {name: system_in(file, name) for name in file.services}
     if any(getattr(system.settings, "clock", None) == "virtual" for system in systems.values()):
         return {name: _virtual_by_default(system, file.services[name]) for name, system in systems.items()}
     return systems
@@ -270,20 +275,35 @@ def _virtual_by_default(system: ChosenSystem, choice: Any) -> ChosenSystem:
     return system._replace(settings=msgspec.structs.replace(system.settings, clock="virtual"))
 
 
-def system_in(choice: Any, path: Path) -> ChosenSystem:
-    """The one system that a part of a file names, built-in or user-defined.
+def system_in(file: ExperimentFile, service: str) -> ChosenSystem:
+    """The one system that a service names, built-in or user-defined.
 
     Raises: NoSuchClass, WrongSettings for a user-defined class.
     """
+    choice: Any = file.system if file.services is None else file.services[service]
+    path: Path = ("system",) if file.services is None else ("services", service)
     if choice.use is not None:
         own_system(choice.use)  # even with a mutant, because a hunt runs both
         reference = choice.mutant or choice.use
         kind = own_system(reference)
-        settings = own_settings(kind.settings_type, choice.with_)
-        return ChosenSystem(place_of(kind) or reference, kind, settings, (*path, "with"))
-    (name,) = chosen(choice, SYSTEMS)
-    settings = settings_of(SYSTEMS[name].settings_type, model_of(choice, name))
-    return ChosenSystem(name, SYSTEMS[name], settings, (*path, name))
+        name, key = place_of(kind) or reference, "with"
+        settings, model = _own_settings_with_model(kind.settings_type, choice.with_)
+    else:
+        (name,) = chosen(choice, SYSTEMS)
+        kind, key, model = SYSTEMS[name], name, model_of(choice, name)
+        settings = settings_of(kind.settings_type, model)
+    settings = with_election_timeouts(settings, model, _round_trips_ns(file)[service])
+    return ChosenSystem(name, kind, settings, (*path, key))
+
+
+@lru_cache(maxsize=4)  # each check of a file looks up its systems again
+def _round_trips_ns(file: ExperimentFile) -> dict[str, int]:
+    """Service -> the slowest round trip between its servers; 0 without a valid profile, which other checks report."""
+    profile = profile_in(file)
+    return {
+        service: slowest_round_trip_ns(places, profile, file.cluster.inside_region) if profile else 0
+        for service, places in placed(file).items()
+    }
 
 
 def fault_of_step(step: Any) -> Fault:

@@ -4,7 +4,8 @@ The law: a file with `like` has the plans of the file in which the product's key
 its own. They are pasted last, after all overrides, so a variant that replaces the system inherits nothing.
 
 A product's file has up to three keys. `system` has its settings under the system's name, `cluster` is as in any file,
-and `workload` has the keys for each workload that calls the system.
+and `workload` has the keys for each workload that calls the system. The paper's Raft needs no model, so a subclass of
+`Raft` may be like it too.
 """
 
 import copy
@@ -13,21 +14,25 @@ from functools import cache
 from pathlib import Path as FilePath
 from typing import Annotated, Any, NamedTuple
 
+from splitbrain.actors.settings import Settings
+from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.spec.document import Tree, read_tree
 from splitbrain.experiments.define.spec.fields import reading, settings_model
 from splitbrain.experiments.define.spec.file_model import Key, fields_of
 from splitbrain.experiments.define.spec.kinds import Maybe
-from splitbrain.experiments.define.spec.messages import LIKE, SYSTEM_OF_PRODUCT, like_choices, shown
+from splitbrain.experiments.define.spec.messages import LIKE, PAPER, SYSTEM_OF_PRODUCT, like_choices, shown
 from splitbrain.experiments.define.spec.overrides import ENTRIES, SETTINGS, TIMES
+from splitbrain.experiments.define.spec.paper_defaults import with_paper_defaults
 from splitbrain.experiments.define.spec.problem import Path, Problem, path_text
+from splitbrain.experiments.define.spec.systems import own_system
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.measure.workloads.named import load_workload
 
 FOLDER = FilePath(__file__).parent.parent / "products"
 PURPOSE = "a product whose settings apply to the system, the cluster and the clients, wherever the file has none"
-PRECEDENCE = ("etcd", "cassandra")  # services share the cluster, whose keys come from the first product that has them
+PRECEDENCE = ("etcd", "cassandra", PAPER)  # the keys of a shared cluster come from the first product that has them
 SHORT_FORMS = {"routing": "choose"}  # a key that may have a word in place of its mapping -> the key of that word
 ONE_VALUE = (*TIMES, *ENTRIES)  # a distribution or a mapping of names is one value, and does not merge
 
@@ -82,16 +87,17 @@ def resolved(document: dict[str, Any]) -> Resolved:
 
     What is malformed, a wrong `like` too, stays for the file's model to report.
     """
+    document = with_paper_defaults(document)
     if not (named := list(_named_products(document))):
         return Resolved(document)
     document = copy.deepcopy(document)
     likes = []
-    for path, product in sorted(named, key=lambda like: PRECEDENCE.index(like[1])):
+    for path, product, kind_of_settings in sorted(named, key=lambda like: PRECEDENCE.index(like[1])):
         settings, keys = document, _keys_of(product)
         for key in path:
             settings = settings[key]
         del settings[LIKE]
-        inherited = _paste(settings, keys["system"][path[-1]], path)
+        inherited = _paste(settings, _taken_by(kind_of_settings, keys["system"][SYSTEM_OF_PRODUCT[product]]), path)
         for where, kind, own in _workloads_calling(document, path):
             inherited |= _paste(own, _taken_by(kind, keys.get("workload", {})), where)
         if (cluster := _cluster_keys(keys, document)) and isinstance(document.get("cluster", {}), dict):
@@ -118,15 +124,30 @@ def problem_at(tree: Tree, likes: Iterable[Like], path: Path, message: str, name
     return Problem(*tree.mark_of((*like.path, LIKE)), path_text(path), f"{message}; {note}", name)
 
 
-def _named_products(document: Mapping[str, Any]) -> Iterator[tuple[tuple[str, ...], str]]:
-    """The path of each system's settings that name a product of that system, and the product."""
+def _named_products(document: Mapping[str, Any]) -> Iterator[tuple[tuple[str, ...], str, type[Settings]]]:
+    """The path of each system's settings that name a product of that system, the product, and their class."""
     services = document.get("services")
     parts = {("services", name): part for name, part in services.items()} if isinstance(services, dict) else {}
     for path, part in ((("system",), document.get("system")), *parts.items()):
         if isinstance(part, dict) and part.get("groups") is None:  # with groups, `raft` stands for multi-raft
             for product, system in SYSTEM_OF_PRODUCT.items():
                 if isinstance(settings := part.get(system), dict) and settings.get(LIKE) == product:
-                    yield (*path, system), product
+                    yield (*path, system), product, SYSTEMS[system].settings_type
+            if kind := _settings_of_subclass_like_paper(part):
+                yield (*path, SETTINGS), PAPER, kind
+
+
+def _settings_of_subclass_like_paper(part: Mapping[str, Any]) -> type[Settings] | None:
+    """The class of the settings if a user's subclass of Raft has `like: paper`, and no setting of that name."""
+    settings, place = part.get(SETTINGS), part.get("mutant") or part.get("use")
+    if not (isinstance(settings, dict) and settings.get(LIKE) == PAPER and isinstance(place, str)):
+        return None
+    try:
+        kind = own_system(place)
+    except NoSuchClass:
+        return None
+    is_raft = issubclass(kind, SYSTEMS[SYSTEM_OF_PRODUCT[PAPER]])
+    return kind.settings_type if is_raft and LIKE not in kind.settings_type.__struct_fields__ else None
 
 
 def _paste(own: dict[str, Any], given: Mapping[str, Any], path: Path) -> dict[Path, Any]:
@@ -185,14 +206,14 @@ def _own_workload(item: dict[str, Any], path: Path) -> Iterator[tuple[Path, type
         yield path, kind, item
 
 
-def _taken_by(kind: type[Workload], keys: Mapping[str, Any]) -> dict[str, Any]:
+def _taken_by(kind: type[Settings], keys: Mapping[str, Any]) -> dict[str, Any]:
     return {key: value for key, value in keys.items() if key in _built_in_keys(kind)}
 
 
-def _built_in_keys(kind: type[Workload]) -> set[str]:
-    """A workload's keys, without those that a user's class declares: they have its meaning and its default."""
+def _built_in_keys(kind: type[Settings]) -> set[str]:
+    """The keys of some settings, without those that a user's class declares: they have its meaning and its default."""
     try:
         fields = fields_of(settings_model(kind)).values()
-    except TypeError:  # a field that no file can express, which is reported with the workload
+    except TypeError:  # a field that no file can express, which is reported elsewhere
         return set()
     return {one.name for one in fields if one.key.source and one.key.source[0].__module__.startswith("splitbrain.")}

@@ -1,7 +1,7 @@
 """Reads the experiment files that splitbrain stored: findings, plays, and the copies that runs and sweeps keep.
 
 They stay valid despite removed keys, a renamed metric, blank keys, restarts with an end and counts that are compared
-with shares. They run with today's emulator.
+with shares. They run with today's emulator, but keep the values that Raft had by default.
 """
 
 import os
@@ -16,9 +16,10 @@ import msgspec
 from splitbrain.chaos.schedule import MINORITY
 from splitbrain.experiments.define.revision import FIRST_REVISION, REVISION, REVISION_KEY, WITH_REMOVED_VALUES, too_new
 from splitbrain.experiments.define.spec import overrides
-from splitbrain.experiments.define.spec.document import Mark, SourceFile, Tree, parse, text_of, tree_of
+from splitbrain.experiments.define.spec.document import SourceFile, Tree, parse, text_of, tree_of
 from splitbrain.experiments.define.spec.finding_header import has_fields, header_of
 from splitbrain.experiments.define.spec.old_findings import is_old_finding
+from splitbrain.experiments.define.spec.paper_defaults import HAS_PAPER_DEFAULTS
 from splitbrain.experiments.define.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.define.spec.relative_paths import locate, map_paths
 from splitbrain.experiments.define.spec.renamed_metric import LAST_REVISION_WITH_NAME, renamed_file
@@ -28,6 +29,7 @@ from splitbrain.experiments.text.decoding import decode_json
 SWEEP_FILE = re.compile(r"s[0-9a-f]{8}\.yaml")
 LIMIT_KEY = "max_affected"
 LIMITS_ALL_STEPS = 9  # the last revision in which a minority was the limit of every step; its findings rely on that
+WITH_PAPER_DEFAULTS = 10  # the last revision in which Raft's defaults were those of the paper
 
 
 class _Plan(msgspec.Struct):
@@ -72,8 +74,9 @@ def _upgraded(tree: Tree, path: Path, revision: int, *, is_finding: bool) -> tup
     if revision < REVISION or is_sweep:
         tree = as_stored(tree)
     if is_finding and revision <= LIMITS_ALL_STEPS and "chaos" in tree.keys and LIMIT_KEY not in tree.keys:
-        whole_file = Mark(str(path), 0)
-        tree = overrides.merged(tree, overrides.at_path(LIMIT_KEY, Tree(whole_file, MINORITY), whole_file))
+        tree = overrides.merged(tree, tree_of({LIMIT_KEY: MINORITY}, str(path)))
+    if revision <= WITH_PAPER_DEFAULTS:
+        tree = overrides.merged(tree, tree_of({HAS_PAPER_DEFAULTS: True}, str(path)))
     return tree, revision
 
 

@@ -36,6 +36,7 @@ IF_ABSENT: dict[str, dict[str, Any]] = {
     "actors.protocols.multi_raft.settings:MultiRaftKeywordSettings": {"scatter": False, "spread": "nodes"},
     "actors.protocols.raft.settings:RaftKeywordSettings": {
         "announce_members": False,
+        "early_election": False,
         "first_leader": None,
         "hold_until_ready": False,
         "join_as": "learner",

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.define.spec import InvalidFile, Problem
 from splitbrain.experiments.define.spec.document import text_of
 from splitbrain.experiments.define.spec.finding_header import Header, header_of
+from splitbrain.experiments.define.spec.paper_defaults import with_paper_defaults
 from splitbrain.experiments.define.spec.products import pasted
 from splitbrain.experiments.define.spec.stored_files import read_experiment
 from splitbrain.experiments.text.decoding import decode_json
@@ -72,7 +73,7 @@ class Saved(NamedTuple):
                 line = text.count("\n", 0, text.rfind("# hunted:")) + 1
                 raise InvalidFile([Problem(str(path), line, "", f"{error}; delete this line")]) from None
             hunted = replace(hunted, design=made_absolute(hunted.design, folder))
-        return cls(path, header, made_absolute(document, folder), hunted)
+        return cls(path, header, with_paper_defaults(made_absolute(document, folder)), hunted)
 
     def write(self, project: Sequence[Path]) -> None:
         """Write it, with relative paths for the files inside these folders. Raises BadRequest."""
