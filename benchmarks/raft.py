@@ -28,6 +28,7 @@ RAY_RUN_S = 4
 WARM_UP_S = 3
 PAIRS = 3
 
+PAPER: dict[str, Any] = {"pre_vote": False, "check_quorum": False}
 PARTS: dict[str, dict[str, Any]] = {
     "pre_vote": {"pre_vote": True},
     "check_quorum": {"check_quorum": True},
@@ -76,7 +77,7 @@ def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool
 
 def setup(window: int, **settings: Any) -> Setup:
     """Three servers, the first of which leads, and the client."""
-    chosen = RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024, **settings)
+    chosen = RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024, **PAPER | settings)
     servers = (ActorSpec(LedAtOnce, chosen),) * 3
     client = ActorSpec(load.Window, load.WindowSettings(window=window))
     return load.setup("bench-raft", (*servers, client), servers=3)

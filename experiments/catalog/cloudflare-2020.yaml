@@ -2,11 +2,11 @@
 # leader, node 3. Both still reach node 2. The timers are assumed: etcd's defaults.
 name: cloudflare-2020
 description: >-
-  Can one cut link between a follower and the leader disrupt Raft, as at Cloudflare in 2020? Briefly (plain), and for
-  minutes if the old leader keeps winning (preferred). Pre-vote or CheckQuorum prevents it.
+  Can one cut link between a follower and the leader disrupt the paper's Raft, as at Cloudflare in 2020? Briefly
+  (plain), and for minutes if the old leader keeps winning (preferred). Pre-vote or CheckQuorum prevents it.
 cluster: {nodes: 3, latency: lan}
 system:
-  raft: {election_timeout: 1s..2s, heartbeat: 100ms}
+  raft: {like: paper, election_timeout: 1s..2s, heartbeat: 100ms}
 workload:
   register:
     rate: 5/s

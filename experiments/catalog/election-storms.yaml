@@ -2,11 +2,11 @@
 # and CheckQuorum. There are never two leaders in one term, and the additions avoid needless elections.
 name: election-storms
 description: >-
-  Do crashes, cut links or lost messages give Raft two leaders in one term? No, but they cause elections and downtime.
-  Pre-vote and CheckQuorum reduce both: compare guarded with plain, and flapping-guarded with flapping.
+  Do crashes, cut links or lost messages give the paper's Raft two leaders in one term? No, but they cause elections and
+  downtime. Pre-vote and CheckQuorum reduce both: compare guarded with plain, and flapping-guarded with flapping.
 cluster: {nodes: 5, latency: lan}
 system:
-  raft: {election_timeout: 300ms..600ms}
+  raft: {like: paper, election_timeout: 300ms..600ms}
 workload:
   register:
     rate: 100/s

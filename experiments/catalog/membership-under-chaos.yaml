@@ -7,7 +7,7 @@ description: >-
   sixth, and stays linearizable. Two leaders overlap briefly, but never in one term.
 cluster: {nodes: 6, latency: lan}
 system:
-  raft: {election_timeout: 300ms..600ms, pre_vote: true, check_quorum: true, voters: 3, snapshot_every: 300, trailing: 30}
+  raft: {election_timeout: 300ms..600ms, voters: 3, snapshot_every: 300, trailing: 30}
 workload:
   register:
     rate: 200/s

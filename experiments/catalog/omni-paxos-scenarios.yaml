@@ -2,12 +2,12 @@
 # up: a time-out of 500 ms, five heartbeats in that time, and a cut of one minute. n1 leads at first.
 name: omni-paxos-scenarios
 description: >-
-  Does Raft recover from the Omni-Paxos paper's partial partitions? It does in quorum-loss and chained. In constrained,
-  the only server that reaches a majority has an old log, so Raft stays down, even with pre-vote and CheckQuorum
-  (guarded).
+  Does the paper's Raft recover from the partial partitions of Omni-Paxos? It does in quorum-loss and chained. In
+  constrained, the only server that reaches a majority has an old log, so Raft stays down, even with pre-vote and
+  CheckQuorum (guarded).
 cluster: {nodes: 5, latency: lan}
 system:
-  raft: {election_timeout: 500ms..1s, heartbeat: 100ms}
+  raft: {like: paper, election_timeout: 500ms..1s, heartbeat: 100ms}
 workload:
   register:
     rate: 40/s

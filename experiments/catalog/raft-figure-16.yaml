@@ -9,7 +9,7 @@ cluster:
   latency: lan
   fsync: 7.5ms # the candidate syncs and then the voter, so a round of votes takes the paper's 15 ms
 system:
-  raft: {heartbeat: 75ms}
+  raft: {like: paper, heartbeat: 75ms}
 workload: manual
 duration: 200s
 seed: 1

@@ -14,7 +14,7 @@ chaos:
   - {at: 20s, crash: {nodes: us-east-1}, for: 5s}
 variants:
   raft:
-    system: {raft: {election_timeout: 1s..2s}} # well above the longest round trip
+    system: {raft: {}} # its election timeout follows from the round trips
   dynamo:
     system: {dynamo: {n: 3, r: 1, w: 1}} # three copies of each key; a read or a write waits for one
 final: {} # read every key at the end, to count lost writes

@@ -7,7 +7,7 @@ cluster:
   regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}
   latency: aws-2025
 system:
-  raft: {election_timeout: 1s..2s, check_quorum: true, preferred: us-east-1}
+  raft: {election_timeout: 1s..2s, preferred: us-east-1}
 workload:
   register: {rate: 60/s, keys: 2, mix: {read: 70%, write: 30%}, timeout: 2s}
 duration: 26s

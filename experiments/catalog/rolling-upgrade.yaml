@@ -6,7 +6,7 @@ description: >-
   compare-failed is the normal response to a compare-and-set (cas) that finds another value.
 cluster: {nodes: 5, latency: lan}
 system:
-  raft: {election_timeout: 300ms..600ms, pre_vote: true, check_quorum: true, reads: read-index, upgrade: true}
+  raft: {election_timeout: 300ms..600ms, reads: read-index, upgrade: true}
 workload:
   register:
     rate: 100/s

@@ -33,7 +33,7 @@ cluster:
   latency: aws-2025 # measured round trips; splitbrain list profiles
 
 system:
-  raft: {{election_timeout: 1s..2s}} # well above the longest round trip
+  raft: {{}} # its settings, such as reads: lease; splitbrain explain raft
 
 workload:
   register: # reads, writes and compare-and-sets of single keys

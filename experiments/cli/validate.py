@@ -2,7 +2,7 @@
 
 import shlex
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -112,6 +112,8 @@ def print_plan(out: Console, plan: Plan, file: Path, options: Sequence[str] = ()
     """Print what a plan will do: its title, and its schedule as a timeline."""
     out.print()
     out.print(f"{plan.title}: {_servers(plan)}, {duration_text(plan.duration_ns)}", style="bold", soft_wrap=True)
+    for line in _election_timeouts(plan):
+        out.print(line, soft_wrap=True)
     for line in timeline.lines(plan) if plan.chaos else ("no faults are scheduled",):
         out.print(line, soft_wrap=True)
     if plan.final is not None:
@@ -128,6 +130,16 @@ def _servers(plan: Plan) -> str:
     regions = Counter(plan.cluster.regions)
     where = ", ".join(f"{count} in {region}" for region, count in regions.items())
     return f"{systems} ({where})" if len(regions) > 1 else systems
+
+
+def _election_timeouts(plan: Plan) -> Iterator[str]:
+    """A line for each Raft's timeout, since a file need not write it."""
+    for part in plan.parts:
+        settings = part.system.settings
+        for values in (settings, *(inner for inner in settings.values() if isinstance(inner, dict))):
+            if "early_election" in values and part.servers > 1:
+                of_service = f" of {part.name}" if plan.services else ""
+                yield f"election timeout{of_service}: {'..'.join(map(duration_text, values['election_timeout_ns']))}"
 
 
 def _different(plans: list[Plan]) -> list[Plan]:

@@ -29,12 +29,17 @@ def disk(term: int, log: Sequence[Entry] = (), voted_for: NodeId | None = None) 
     return Stored({"term": term, "voted_for": voted_for}, {"log": list(log)})
 
 
+def paper(**settings) -> RaftSettings:
+    """The paper's Raft, so that each test names the additions that it is about."""
+    return RaftSettings(**{"pre_vote": False, "check_quorum": False} | settings)
+
+
 def raft(
     stored: Stored | None = None, *, servers: int = 3, kind: type[Raft] = Raft, settings: Settings | None = None
 ) -> tuple[Raft, FakeNode]:
     """A started follower, and its node with nothing recorded since."""
     node = FakeNode(0, servers=servers, clients=10 - servers, disk=stored)
-    server = kind(node, settings or RaftSettings())
+    server = kind(node, settings or paper())
     server.start()
     node.forget()
     return server, node

@@ -22,7 +22,7 @@ from splitbrain.actors.settings import MS
 from splitbrain.cluster.models.disk import apply_record
 
 REGION = "us-east-1"
-PLAIN = RaftSettings(election_timeout_ns=(150 * MS, 300 * MS))
+PLAIN = RaftSettings(election_timeout_ns=(150 * MS, 300 * MS), pre_vote=False, check_quorum=False)
 
 
 class Letter(NamedTuple):

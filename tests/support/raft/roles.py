@@ -4,12 +4,11 @@ Its election time-out is 150 to 300 ms, its clock is at 0, and its node has reco
 """
 
 from support.fabrics.fake_node import command, tell
-from support.raft.alone import CLIENT, disk, entries, heartbeat, raft
+from support.raft.alone import CLIENT, disk, entries, heartbeat, paper, raft
 
 from splitbrain.actors.client import Request
 from splitbrain.actors.protocols.raft.messages import Appended, LogStored, Vote
 from splitbrain.actors.protocols.raft.raft import Raft
-from splitbrain.actors.protocols.raft.settings import RaftSettings
 
 
 def restarted(*, servers=3, kind=Raft, rotten_end=None, **settings):
@@ -17,7 +16,7 @@ def restarted(*, servers=3, kind=Raft, rotten_end=None, **settings):
     stored = disk(2, entries(1, 2))
     if rotten_end is not None:
         stored.rotten["log"] = rotten_end
-    return raft(stored, servers=servers, kind=kind, settings=RaftSettings(**settings))
+    return raft(stored, servers=servers, kind=kind, settings=paper(**settings))
 
 
 def following(*, commit=2, **settings):
@@ -30,7 +29,7 @@ def following(*, commit=2, **settings):
 
 def elected(*, servers=3, kind=Raft, **settings):
     """It leads, but has committed nothing."""
-    server, node = raft(disk(1, entries(1)), servers=servers, kind=kind, settings=RaftSettings(**settings))
+    server, node = raft(disk(1, entries(1)), servers=servers, kind=kind, settings=paper(**settings))
     win_election(server)
     node.forget()
     return server, node
