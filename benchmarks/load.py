@@ -110,6 +110,10 @@ class Window(Actor):
 class FirstLeads(Raft):
     """A Raft whose first node runs for leader at once, so that a benchmark knows the leader."""
 
+    def start(self) -> None:
+        super().start()
+        self.heard_ns -= self.settings.election_timeout_ns[0]  # or the others would refuse their votes for that long
+
     def drawn_timeout_ns(self) -> int:
         first = self.node.id == 0 and self.term == 0
         return 1000 if first else self.settings.election_timeout_ns[1]

@@ -23,7 +23,6 @@ from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.benchmarks import calibration, load
 from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
-from splitbrain.benchmarks.raft import LedAtOnce
 from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Journal
@@ -200,7 +199,7 @@ def cpu_bound(capacity: Capacity, progress: Callable[[str], None], *, small: boo
 
 
 def _busy(window: int, **changes: object) -> Setup:
-    servers = (ActorSpec(LedAtOnce, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024)),) * 3
+    servers = (ActorSpec(load.FirstLeads, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024)),) * 3
     client = ActorSpec(load.Window, load.WindowSettings(window=window))
     fields: dict[str, object] = {"inside_region_rtt_ns": 0, "disk": DiskModel(fsync_ns=0, real=False)}
     return load.setup("parity-cpu", (*servers, client), servers=3, **{**fields, **changes})
@@ -253,7 +252,7 @@ def final_states(folder: Path, run_s: int = QUIET_S) -> bool:
 
 
 def _final_states(folder: Path, run_s: int) -> bool | None:
-    servers = (ActorSpec(LedAtOnce, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND))),) * 3
+    servers = (ActorSpec(load.FirstLeads, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND))),) * 3
     client = ActorSpec(Sequence, load.WindowSettings(window=1))
     setup = load.setup(
         "parity-quiet",

@@ -42,14 +42,6 @@ PARTS: dict[str, dict[str, Any]] = {
 """The features that are compared with the plain core, one at a time."""
 
 
-class LedAtOnce(load.FirstLeads):
-    """A Raft whose first election does not wait out the lease that a restarted server must honour."""
-
-    def start(self) -> None:
-        super().start()
-        self.heard_ns = -(1 << 60)
-
-
 def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool = False) -> dict[str, float]:
     """Commits per second at each level, and the share of the core's rate that is left with each feature on.
 
@@ -78,7 +70,7 @@ def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool
 def setup(window: int, **settings: Any) -> Setup:
     """Three servers, the first of which leads, and the client."""
     chosen = RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024, **PAPER | settings)
-    servers = (ActorSpec(LedAtOnce, chosen),) * 3
+    servers = (ActorSpec(load.FirstLeads, chosen),) * 3
     client = ActorSpec(load.Window, load.WindowSettings(window=window))
     return load.setup("bench-raft", (*servers, client), servers=3)
 
