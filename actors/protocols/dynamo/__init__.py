@@ -12,6 +12,7 @@ forwarding        the way of a put to its coordinator (§4.5; Riak)             
 taken_puts        deduplication of puts (Birrell and Nelson 1984)                       test_late_copies
 region_relay      sends a write only once to each region (Cassandra)                    test_region_relay
 read              gets, read repair, digests and speculative retry (§5; Cassandra)      test_requests
+                  the repair of fallback nodes (Riak)                                   test_fallback_repair
 ranking           avoids slow and silent replicas (Cassandra; Riak)                     test_silent_replicas
 read_latencies    the dynamic snitch, and speculation at a percentile (Cassandra)       test_reads
 expiry            drops requests that arrive too late (Cassandra)                       test_like_cassandra
@@ -83,6 +84,7 @@ hinted handoff, it calls `HintedHandoff.keep_hint` to save the write for that ow
         Reads.advance_read                      waits for R replies, and merges their versions
           Reads.answer_read                     sends the client the values and their causal context
           Reads.repair                          sends the merged versions to owners that lacked some
+        Reads._repair_fallbacks                 sends them to fallback nodes too, which store them as hints
 
 With `read_repair: blocking`, `Reads.repair` comes before `Reads.answer_read` if fewer than R owners have the merged
 versions. The client then gets its reply once the owners have acknowledged the repair.

@@ -109,9 +109,13 @@ class HintedHandoff(Reads):
         """
         return self.wall_began_ns + self.node.monotonic_ns()
 
+    def _is_past_window(self, owner: NodeId) -> bool:
+        now_ns = self.hint_clock_ns()
+        return 0 < self.settings.hint_window_ns < now_ns - self._hinted_since_ns.get(owner, now_ns)
+
     def _hint_missed(self, owner: NodeId, op: Writing) -> None:
         now_ns, age_ns = self.hint_clock_ns(), self.node.monotonic_ns() - op.began_ns
-        if 0 < self.settings.hint_window_ns < now_ns - self._hinted_since_ns.get(owner, now_ns):
+        if self._is_past_window(owner):
             return
         if self.settings.hint_flush_every_ns:
             self._hint_files.buffer.append(BufferedHint(owner, op.key, op.clock, now_ns - age_ns))
@@ -158,9 +162,12 @@ class HintedHandoff(Reads):
         """A server that was paused or down accepts no hint until it has the current ring.
 
         The hint may have waited in its inbox for any time: the value may be deleted, and its tombstone collected.
+        After the hint window, it still accepts writes, which count towards a quorum, but no read repairs.
         """
-        if write.stands_for is None or self.knows_ring():
-            super().on_write_replica(coordinator, write)
+        owner = write.stands_for
+        if owner is not None and (not self.knows_ring() or (write.repair and self._is_past_window(owner))):
+            return
+        super().on_write_replica(coordinator, write)
 
     def joined(self, held: Hint, fresh: Hint) -> Hint:
         """Merge two hints: the result is as old as its oldest remaining write."""

@@ -1,7 +1,8 @@
 """Reads: a coordinator queries the owners, merges their data, replies after r of them, and repairs stale ones.
 
 Source: Dynamo §4.5 (get, read repair); Cassandra's documentation for digests, speculative retry and blocking repair,
-which makes quorum reads monotonic: a quorum holds a read's result before the client gets it.
+which makes quorum reads monotonic: a quorum holds a read's result before the client gets it. Riak also
+repairs fallback nodes, which would otherwise miss a key for as long as its owner is down.
 """
 
 from bisect import insort
@@ -220,6 +221,8 @@ class Reads(RegionRelay):
             self.repair_late(answer.op, op, owner)
         else:
             self.advance_read(answer.op, op)
+        if op.merged is not None:
+            self._repair_fallbacks(op)
 
     def advance_read(self, number: int, op: Reading) -> None:
         """Once enough replicas have answered: fetch data behind differing digests, merge, repair if needed, answer."""
@@ -253,10 +256,7 @@ class Reads(RegionRelay):
         return bool(digest_only)
 
     def behind_of(self, op: Reading) -> list[NodeId]:
-        """The owners that lack part of the merged data. Fallback nodes are left out, and so never repaired.
-
-        A fallback node would save the data as a new hint, and might hand it over after a tombstone was collected.
-        """
+        """The owners that lack part of the merged data. Fallback nodes are left to `_repair_fallbacks`."""
         return [owner for owner, digest in op.marks.items() if digest != op.mark and self.node_of(op, owner) == owner]
 
     def merged(self, op: Reading) -> Clock | None:
@@ -302,6 +302,28 @@ class Reads(RegionRelay):
                 write = ExpiringWrite(number, op.key, clock, stands_for, repair=True, expires_ns=expires_ns)
             self.node.send(node, write)
         self.node.emit(Background("read-repair", len(owners), len(owners) * len(encode(clock))))
+
+    def _repair_fallbacks(self, op: Reading) -> None:
+        """Repair the stale fallback nodes, once an owner has replied with all of the merged data.
+
+        A repair becomes a new hint. If one hint could be copied from another, a deleted value could go back and forth
+        between fallback nodes until its tombstone is collected. Likewise, a fallback node that has nothing gets no mere
+        tombstone, which it would give back to the owners whenever they have collected it.
+
+        No read waits for these repairs, since sloppy quorums need not overlap anyway.
+        """
+        stale = []
+        for target in op.asked:
+            if target.node != target.owner and op.marks.get(target.owner, op.mark) != op.mark:
+                stale.append(target.owner)
+        if not stale or not self.settings._repairs_fallbacks:
+            return
+        if not any(mark == op.mark and self.node_of(op, owner) == owner for owner, mark in op.marks.items()):
+            return
+        if not live(op.merged):
+            stale = [owner for owner in stale if op.marks[owner]]
+        self.repair(op, stale)
+        op.marks.update(dict.fromkeys(stale, op.mark))
 
     def repair_clock(self, op: Reading) -> Clock | None:
         return op.merged

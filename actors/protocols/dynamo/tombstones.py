@@ -4,7 +4,7 @@ A tombstone must outlive every copy of the deleted value, or such a copy comes b
 it after a time, and assumes that every replica was repaired by then (Cassandra's gc_grace). `confirmed` forgets it
 after that time, but only once *all* owners have confirmed that they hold exactly this tombstone; hints must have
 expired by then, or one brings a deleted value back. An owner that forgot it alone gets it back by anti-entropy, and
-tries again later.
+tries again later. If reads repair fallback nodes, each owner waits for that time before it confirms.
 """
 
 from typing import Any, ClassVar
@@ -100,7 +100,7 @@ class Tombstones(AntiEntropy):
 
     def ask_to_forget(self, key: str) -> None:
         """If this node is the key's first owner, request confirmation that all others hold the same tombstones."""
-        if self.ring.owners(self.partition(key))[0] != self.node.id:
+        if self.ring.owners(self.partition(key))[0] != self.node.id or not self._may_confirm(key):
             return
         fingerprint = self.fingerprint_of(key)
         self.ops += 1
@@ -109,8 +109,19 @@ class Tombstones(AntiEntropy):
             self.node.send(owner, AskForgotten(key, fingerprint, self.ops))
         self.forget_if_confirmed(key)
 
+    def _may_confirm(self, key: str) -> bool:
+        """Whether this owner has only tombstones of a key, and the hints that reads made of its value have expired.
+
+        An owner that learns of a delete late serves the value until then, and a read may copy it to a fallback node for
+        another read timeout. So the grace period must pass on each owner, and not only on the first.
+        """
+        if key not in self.deleted_ns:
+            return False
+        settings, held_ns = self.settings, self.node.monotonic_ns() - self.deleted_ns[key]
+        return not settings._repairs_fallbacks or held_ns >= settings._read_timeout_ns + settings.tombstone_grace_ns
+
     def on_ask_forgotten(self, peer: NodeId, ask: AskForgotten) -> None:
-        if self.fingerprint_of(ask.key) == ask.fingerprint and ask.key in self.deleted_ns:
+        if self.fingerprint_of(ask.key) == ask.fingerprint and self._may_confirm(ask.key):
             self.node.send(peer, SameHeld(ask.key, ask.fingerprint, ask.op))
 
     def on_same_held(self, peer: NodeId, answer: SameHeld) -> None:

@@ -243,24 +243,6 @@ def test_what_is_left_from_a_time_as_an_owner_is_read_by_nobody() -> None:
     assert node.sent() == [(preference()[0], ReplicaRead(1, 0, None))]
 
 
-@pytest.mark.parametrize("repair", ["background", "blocking"])
-def test_what_a_read_finds_is_not_kept_for_an_owner_that_is_down(repair: str) -> None:
-    """Such a hint would look as if its write were new, and could outlive a delete."""
-    actor, node = server(quorum="sloppy", read_repair=repair)
-    here, down, _, stand_in, _ = preference()
-    actor.take_up(Rumour(down, 1, health=DEAD))
-    writer, _ = server(w=1)
-    tell(writer, CLIENT, PUT)
-    clock = writer.clock_of(KEY)
-    node.forget()
-    tell(actor, CLIENT, Get(0, 2, KEY))
-    op = node.sent(ReadReplica)[0][1].op
-    tell(actor, here, ReplicaRead(op, fingerprint(clock), clock))
-    tell(actor, stand_in, ReplicaRead(op, 0, None))
-    assert [answer.siblings for _, answer in node.sent(Answer)] == [(7,)]
-    assert node.sent(WriteReplica) == []
-
-
 def test_a_read_that_waits_for_a_repair_takes_another_replica_that_has_it() -> None:
     actor, node = server(3, read_repair="blocking")
     writer, _ = server(w=1)

@@ -108,15 +108,6 @@ def test_a_repair_keeps_the_replicas_concurrent_sibling():
     assert len(actor.clock_of(KEY).siblings) == 2
 
 
-def test_a_late_reply_of_a_fallback_node_ends_the_read_without_a_repair():
-    actor, node = server(quorum="sloppy")
-    mark(actor, C)
-    tell(actor, CLIENT, Get(0, 1, KEY))
-    for replica, clock in ((A, version()), (B, version()), (D, None)):
-        reply(actor, replica, clock)
-    assert (node.sent(WriteReplica), actor.reading) == ([], {})
-
-
 # the choice of replicas
 
 
