@@ -11,6 +11,8 @@
    `dynamic_snitch`, a read may go to a farther replica.
 4. With `sync_every`, strict quorums and servers that stall and restart, no dot is used twice, and a replica loses only
    the writes that it had not flushed before a kill, or not synced before a crash.
+5. With sloppy quorums and some of a key's owners stopped, only one read misses the key, for any N, R and W. Reads that
+   race with its repair are excused.
 
 The second law does not cover reads with `speculative_percentile`, or times in which replicas block or drop writes
 (`sync_every`, `drop_expired`). With `detector: swim`, it does not cover a server that can send but misses replies. That
@@ -21,6 +23,7 @@ from functools import partial
 
 import pytest
 from support.laws.dynamo import under_faults, without_faults
+from support.laws.dynamo_fallbacks import with_stopped_owners
 from support.laws.dynamo_log import with_restarts
 from support.laws.network import LARGE
 from support.search import sized
@@ -47,8 +50,19 @@ def test_restarts_reuse_no_dot_and_lose_only_unsynced_writes():
     assert any(lost)
 
 
+@pytest.mark.costly
+def test_fallback_nodes_miss_a_key_only_once():
+    assert sum(map(with_stopped_owners, SAMPLE[:8]))
+
+
+@pytest.mark.costly
+def test_the_laws_find_a_store_that_repairs_no_fallback_node():
+    with pytest.raises(AssertionError, match="is missed again"):
+        list(map(partial(with_stopped_owners, read_repair="none"), SAMPLE))
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("law", [under_faults, without_faults, with_restarts])
+@pytest.mark.parametrize("law", [under_faults, without_faults, with_restarts, with_stopped_owners])
 @pytest.mark.parametrize("first", range(20, sized(30, search=400), 10))
 def test_more_experiments(law, first):
     for seed in range(first, first + 10):

@@ -8,6 +8,7 @@ from dataclasses import replace
 from random import Random
 from statistics import median
 
+from support.laws.dynamo_fallbacks import with_stopped_owners
 from support.laws.dynamo_log import counted_dots, require_unique, with_restarts
 from support.laws.dynamo_oracle import Oracle
 from support.laws.experiment import draw_clients, require, run, scheduled, search
@@ -147,4 +148,4 @@ def by_user(recording, begin_ns, end_ns):
 
 
 if __name__ == "__main__":
-    search(under_faults, without_faults, with_restarts)
+    search(under_faults, without_faults, with_restarts, with_stopped_owners)
