@@ -38,6 +38,11 @@ class Configuration(Message, frozen=True):
         return bool(self.outgoing)
 
     @property
+    def voter_sets(self) -> tuple[tuple[NodeId, ...], ...]:
+        """The sets that must each supply a quorum: two while it is joint."""
+        return (self.voters, self.outgoing) if self.outgoing else (self.voters,)
+
+    @property
     def members(self) -> tuple[NodeId, ...]:
         """All nodes that get the log."""
         return tuple(sorted({*self.voters, *self.outgoing, *self.learners}))
@@ -61,7 +66,11 @@ class Configuration(Message, frozen=True):
 
 
 def overlap(one: Configuration, other: Configuration) -> bool:
-    """Whether every quorum of one configuration shares a node with every quorum of the other."""
+    """Whether every majority of one configuration shares a node with every majority of the other.
+
+    This is also the right test for other quorums. With those, all changes are joint, so that successive configurations
+    have a whole set of voters in common.
+    """
     voter_sets = [voters for voters in (other.voters, other.outgoing) if voters]
     if any(majorities_overlap(mine, voters) for mine in (one.voters, one.outgoing) if mine for voters in voter_sets):
         return True

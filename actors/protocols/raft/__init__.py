@@ -22,6 +22,7 @@ commands      operators' commands                                               
 like_etcd/    a server that waits where etcd 3.4.23 does                                  test_like_etcd
 base          the state that all parts share: the term, the vote and the log
               torn writes, failed syncs and bit rot (Alagappan 2018; Rebello 2020)        test_disks
+              quorums other than majorities (Howard 2016)                                 test_own_quorums
 invariants    assertions of the steps in the paper's safety argument
 
 Four tests cover Raft as a whole. `test_walks` takes random steps, and checks the paper's invariants after each.

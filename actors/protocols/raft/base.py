@@ -6,7 +6,8 @@ Each part has its own file, one for each section of the papers: `elections` (§5
 """
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import ClassVar
+from inspect import getattr_static, isfunction
+from typing import Any, ClassVar
 
 import msgspec
 
@@ -28,6 +29,8 @@ from splitbrain.actors.state.key_value import NO_PAYLOAD, KeyValue
 from splitbrain.actors.state.log import Entry, Log, LogId
 from splitbrain.actors.state.machine import StateMachine
 from splitbrain.actors.state.progress import Progress
+from splitbrain.actors.state.quorum import majority
+from splitbrain.actors.state.quorum_system import MAJORITIES, OwnQuorums, QuorumSystem
 from splitbrain.actors.state.snapshot import Incoming, Item, Snapshot
 
 INCOMING = "incoming"
@@ -42,6 +45,7 @@ class RaftBase(Actor):
 
     client_choice: ClassVar[Choice | None] = "leader"
     settings_type = RaftSettings
+    _has_own_quorums: ClassVar[bool] = False
     versions: ClassVar = LATEST_VERSION
     logs: ClassVar = {"log": Entry, INCOMING: Item}
     snapshot_type: ClassVar[type | None] = Snapshot
@@ -104,6 +108,40 @@ class RaftBase(Actor):
         "window",
         "window_bytes",
     )
+
+    def __init_subclass__(cls) -> None:
+        """Note whether a subclass has its own quorums."""
+        super().__init_subclass__()
+        for name in ("is_commit_quorum", "is_election_quorum"):
+            method = getattr_static(cls, name)
+            if isfunction(method):
+                raise TypeError(f"{cls.__name__}.{name} needs @classmethod, since checkers call it without a server")
+            if method is not getattr_static(RaftBase, name):
+                cls._has_own_quorums = True
+
+    @classmethod
+    def is_commit_quorum(cls, settings: Any, servers: frozenset[NodeId], voters: tuple[NodeId, ...]) -> bool:
+        """Whether `servers`, which are some of the `voters`, can commit an entry, confirm a read and keep a leader.
+
+        The servers of a service are numbered from 0. The result must depend only on the arguments, and a set that
+        includes a quorum must be one too.
+        """
+        return len(servers) >= majority(len(voters))
+
+    @classmethod
+    def is_election_quorum(cls, settings: Any, servers: frozenset[NodeId], voters: tuple[NodeId, ...]) -> bool:
+        """Whether the votes or pre-votes of `servers`, which are some of the `voters`, win an election.
+
+        Each election quorum must share a server with each commit quorum, and with each other election quorum.
+        """
+        return len(servers) >= majority(len(voters))
+
+    @classmethod
+    def _quorum_system_of(cls, settings: RaftSettings, first: NodeId) -> QuorumSystem:
+        """The quorums of a service that begins with the server `first`."""
+        if not cls._has_own_quorums:
+            return MAJORITIES
+        return OwnQuorums(cls.is_commit_quorum, cls.is_election_quorum, settings, first)
 
     @classmethod
     def bounds(cls, settings: RaftSettings) -> tuple[Bound, ...]:
@@ -185,7 +223,7 @@ class RaftBase(Actor):
         self.uncommitted_bytes = 0
         self.stored = 0  # last index on this leader's own disk; used only with parallel_write
         self.round = 0
-        self.answered_round = 0  # the last round that a quorum answered
+        self.answered_round = 0  # the last round that a commit quorum answered
         self.sent_rounds: dict[int, int] = {}  # when the rounds after that one were sent, by the monotonic clock
         self.early_reads: list[Reading] = []  # reads that came before an entry of this term was committed
         self.unconfirmed: list[Reading] = []  # reads that wait for their round, in order
@@ -294,6 +332,11 @@ class RaftBase(Actor):
                 self.node.emit(MembersChanged(self.log.term_at(index), index, before, command))
                 self.configurations.append((index, command))
         self.configuration = self.configurations[-1][1]
+
+    @property
+    def quorum_system(self) -> QuorumSystem:
+        """No attribute holds it, since the searches copy and compare all attributes."""
+        return self._quorum_system_of(self.settings, self.node.peers[0]) if self._has_own_quorums else MAJORITIES
 
     @property
     def is_witness(self) -> bool:

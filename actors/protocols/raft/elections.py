@@ -2,8 +2,9 @@
 
 Three extensions keep a server that can't win from disrupting the others: the pre-vote (Ongaro's thesis, 2014, §9.6),
 leader stickiness (§4.2.3: a server that hears from a leader refuses its vote) and CheckQuorum (§6.2: a leader that
-hears from no quorum steps down). Stickiness needs CheckQuorum: under a one-way partition, it alone would keep a leader
-that gets no replies.
+hears from no commit quorum steps down). Stickiness needs CheckQuorum: under a one-way partition, it alone would keep a
+leader that gets no replies. The two fit together with any safe quorums. Each election quorum has a server of the commit
+quorum that keeps a leader in office, so no election succeeds for as long as that leader can work.
 """
 
 from splitbrain.actors.draws import between
@@ -86,7 +87,7 @@ class Elections(RaftBase):
         self.node.set_timer("election", self.timeout_ns)
 
     def drawn_timeout_ns(self) -> int:
-        """How long this server waits for a leader: drawn anew each time, so that few elections collide (§5.2)."""
+        """The next election time-out. It is drawn anew each time, so that few elections collide (§5.2)."""
         shortest, longest = self.settings.election_timeout_ns
         return between(self.timeouts, shortest, longest)
 
@@ -105,7 +106,10 @@ class Elections(RaftBase):
             self.become_candidate()
 
     def may_stand(self) -> bool:
-        """Whether this server may campaign: a voter with an undamaged log. If not preferred, it skips one time-out."""
+        """Whether this server campaigns now that its election time-out has expired.
+
+        It must be a voter with an undamaged log. If it is not preferred, it skips one time-out.
+        """
         if not self.is_needed() or self.lacks_promises() or self.is_bound_by_lease() or self.has_removal_notice():
             return False
         if self.settings.preferred and not self.is_preferred() and not self.patience:
@@ -201,14 +205,14 @@ class Elections(RaftBase):
                 self.count_votes()
 
     def count_votes(self) -> None:
-        """Become leader once a majority has granted its vote; in a joint configuration, a majority of both sets."""
-        if self.configuration.election(self.votes, self.refusals) == "won":
+        """Become leader once an election quorum has granted its vote; in a joint configuration, one of each set."""
+        if self.quorum_system.elects(self.configuration, self.votes):
             self.become_leader()
 
     # the pre-vote (thesis §9.6)
 
     def begin_pre_vote(self) -> None:
-        """Request pre-votes; this server's term stays unchanged until a majority would vote for it."""
+        """Request pre-votes; this server's term stays unchanged until an election quorum would vote for it."""
         if self.role == "candidate":
             self.become_follower(self.term)
         self.leader = None
@@ -234,8 +238,8 @@ class Elections(RaftBase):
             self.count_pre_votes()
 
     def count_pre_votes(self) -> None:
-        """Become a candidate once a majority would vote for this server."""
-        if self.polled is not None and self.configuration.election(self.polled) == "won":
+        """Become a candidate once an election quorum would vote for this server."""
+        if self.polled is not None and self.quorum_system.elects(self.configuration, self.polled):
             self.become_candidate()
 
     # contact with a leader, or with a quorum
@@ -256,9 +260,9 @@ class Elections(RaftBase):
         self.node.set_timer("election", self.timeout_ns)  # drawn once for each leader: as good as once a message
 
     def on_quorum(self) -> None:
-        """CheckQuorum: step down if no quorum has answered for an election time-out (thesis §6.2)."""
+        """CheckQuorum: step down if no commit quorum has answered for an election time-out (thesis §6.2)."""
         active = [self.node.id, *(peer for peer, follower in self.progress.items() if follower.active)]
-        if self.configuration.election(active) != "won":
+        if not self.quorum_system.commits(self.configuration, active):
             self.become_follower(self.term)
             return
         for follower in self.progress.values():

@@ -146,7 +146,7 @@ class Failback(msgspec.Struct):
         near = [peer for peer, rtt_ns in reached.items() if rtt_ns < settings.failback_majority_rtt_ns]
         is_connected = leader in reached and reached[leader] < settings.failback_leader_rtt_ns
         keeps_up = raft.log.last_id.term == raft.term and raft.log.last_index >= self.due_index
-        if is_connected and keeps_up and raft.configuration.election(near) == "won":
+        if is_connected and keeps_up and raft.quorum_system.can_recover(raft.configuration, near):
             raft.node.send(leader, Eligible(raft.term, tuple(sorted(reached)), self.sync_ns))
         self.due_index = self.leader_commit
         self.probe(raft)

@@ -14,6 +14,7 @@ from splitbrain.actors.protocols.raft.membership import Membership
 from splitbrain.actors.protocols.raft.reads import Reads
 from splitbrain.actors.state.configuration import overlap
 from splitbrain.actors.state.log import LogId
+from splitbrain.actors.state.quorum_system import disjoint_quorums
 
 
 class Invariants(Elections, Reads, Membership):
@@ -53,6 +54,18 @@ class Invariants(Elections, Reads, Membership):
         for follower in self.progress.values():
             assert follower.match < follower.next, "a follower is not sent what it is known to hold"
             assert follower.match <= last, "a follower holds no more than its leader"
+        if self._has_own_quorums:
+            self.check_quorums_intersect()
+
+    def check_quorums_intersect(self) -> None:
+        """The premise of the safety argument, which majorities always meet; see `quorum_system.py`."""
+        quorums = self.quorum_system
+        for voters in self.configuration.voter_sets:
+            disjoint = disjoint_quorums(quorums, quorums.within_service(voters))
+            assert disjoint is None, (
+                f"each election quorum must intersect each {disjoint.purpose} quorum, "
+                f"but {_listed(disjoint.election)} and {_listed(disjoint.other)} share no server"
+            )
 
     def check_with_peers(self, peers: Mapping[NodeId, Invariants]) -> None:
         """Assert what a leader assumes about the other servers."""
@@ -79,7 +92,7 @@ class Invariants(Elections, Reads, Membership):
             node for node, peer in peers.items() if peer.term <= term and (peer.term, peer.voted_for) != (term, me)
         ]
         voted = [node for node in self.configuration.members if node not in others]
-        assert self.configuration.election(voted) == "won", "a leader has the votes of a quorum"
+        assert self.quorum_system.elects(self.configuration, voted), "a leader has the votes of a quorum"
 
     def can_win(self, peers: Mapping[NodeId, Invariants]) -> bool:
         """Whether the running servers would elect this one, perhaps after a restart; False after a forced quorum."""
@@ -87,7 +100,7 @@ class Invariants(Elections, Reads, Membership):
             return False
         last = self.log.last_id
         votes = [node for node, peer in peers.items() if not peer.rotten and peer.last_on_disk() <= last]
-        won = self.configuration.election(votes) == "won"
+        won = self.quorum_system.elects(self.configuration, votes)
         return won and not any(peer.forced or peer.era() for peer in peers.values())
 
     def last_on_disk(self) -> LogId:
@@ -126,3 +139,7 @@ class Invariants(Elections, Reads, Membership):
             else:
                 monotonic["match of node", peer, "in term", term] = follower.match
         return monotonic
+
+
+def _listed(servers: frozenset[NodeId]) -> str:
+    return "{" + ", ".join(f"n{server + 1}" for server in sorted(servers)) + "}"

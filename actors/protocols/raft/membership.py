@@ -2,7 +2,8 @@
 
 A server uses the latest configuration in its log, committed or not. An operator names the new members, and the leader
 plans the steps: new voters catch up as learners first (§4.2.1), unless `join_as` is `voter`; then one voter changes at
-a time, or a joint configuration is entered and, once it is committed, left.
+a time, or a joint configuration is entered and, once it is committed, left. A subclass with its own quorums always
+takes the second way.
 
 A forced quorum is done only when the named servers are the committed voters. A named server that misses the command
 counts as lost. If it is elected all the same, it leads the old members and the command is refused. The servers that
@@ -184,6 +185,10 @@ class Membership(Commands):
                 return first
             if not self.have_caught_up(target):
                 return None
+        if self._has_own_quorums and not goal.joint and target.voters != self.configuration.voters:
+            # Only majorities are sure to intersect across a change of one voter. Two of six servers can miss four of
+            # the former five, although they meet any five of the six.
+            return follow_up(self.configuration, target, joint=True)
         return follow_up(self.configuration, target, joint=goal.joint, leave=goal.leave)
 
     def learners_first(self, target: Target) -> Configuration | None:

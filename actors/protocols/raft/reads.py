@@ -9,6 +9,8 @@
 - *stale*: any server replies at once; with a staleness bound, only if a leader confirmed its state within that time
   (see `freshness`).
 
+A round needs a commit quorum, since no leader can be elected without one of its servers.
+
 One test by the clock protects a lease: for the shortest election time-out after a leader's message, and after a start,
 a server votes for nobody, not even for itself. Only `TimeoutNow` overrides that, and its sender gives up its lease.
 """
@@ -73,7 +75,9 @@ class Reads(RaftBase):
 
     def understands_rounds(self) -> bool:
         """Whether a quorum has answered a round, which servers of message version 1 don't."""
-        return self.version > 1 and (self.answered_round > 0 or self.configuration.election([self.node.id]) == "won")
+        if self.version <= 1:
+            return False
+        return self.answered_round > 0 or self.quorum_system.commits(self.configuration, [self.node.id])
 
     def read_through_log(self, reading: Reading) -> None:
         """Fall back to the log while servers of version 1 are around; a follower must redirect its client here."""
@@ -86,13 +90,13 @@ class Reads(RaftBase):
         """Send one round of heartbeats for all waiting reads."""
         if self.role == "leader" and self.unconfirmed:
             self.send_heartbeats()
-            self.round_answered()  # a single server needs no answers
+            self.round_answered()  # the leader may be a quorum by itself
 
     def round_answered(self) -> None:
         """Answer the reads whose round a quorum has answered (step 3); a lease counts from when that round was sent."""
         rounds = {peer: follower.round for peer, follower in self.progress.items()}
         rounds[self.node.id] = self.round
-        answered = self.configuration.agreed(rounds)
+        answered = self.quorum_system.agreed(self.configuration, rounds)
         if answered > self.answered_round:
             for number in range(self.answered_round, answered):
                 self.sent_rounds.pop(number, None)

@@ -45,8 +45,8 @@ class Replication(RaftBase):
         if self.settings.parallel_write:
             self.node.send(self.node.id, LogStored(self.term, self.log.last_index))
         self.send_entries(self.progress.items(), only_news=True)
-        if len(self.configuration.voters) == 1:
-            self.advance_commit()  # a single voter needs no answers
+        if len(self.configuration.voters) == 1 or self._has_own_quorums:
+            self.advance_commit()  # the leader may be a quorum by itself
 
     def send_heartbeats(self) -> None:
         """Send every follower a message, with the entries that it lacks if its window is open."""
@@ -270,16 +270,16 @@ class Replication(RaftBase):
         return self.stored if self.settings.parallel_write else self.log.last_index
 
     def advance_commit(self) -> None:
-        """Commit what a majority holds, but count replicas only for entries of this term (§5.4.2)."""
+        """Commit what a commit quorum holds, but count replicas only for entries of this term (§5.4.2)."""
         configuration, commit, ahead = self.configuration, self.commit, 1
         for follower in self.progress.values():
             if follower.match > commit:
                 ahead += 1
-        if 2 * ahead <= len(configuration.voters):
+        if 2 * ahead <= len(configuration.voters) and not self._has_own_quorums:
             return  # too few for any majority: most answers end here
         reached = {peer: follower.match for peer, follower in self.progress.items()}
         reached[self.node.id] = self.own_match()
-        index = configuration.agreed(reached)
+        index = self.quorum_system.agreed(configuration, reached)
         if index > commit and self.is_of_own_term(index):
             self.commit_up_to(index)
 

@@ -25,7 +25,7 @@ MEMBERS: dict[str, str] = {
     "Failed": "__init__",
     "Workload": "* call final_calls",
     "Client": "functions next_call value_for request_for on_reply",
-    "Raft": "propose",
+    "Raft": "is_commit_quorum is_election_quorum propose may_stand drawn_timeout_ns",
     "Dynamo": "",
     "RaftSettings": FIELDS,
     "DynamoSettings": FIELDS,
