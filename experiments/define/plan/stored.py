@@ -9,6 +9,7 @@ import msgspec
 from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.plan.plan import Plan
+from splitbrain.experiments.define.plan.quorum_tables import QuorumTable
 from splitbrain.experiments.measure.recording.fault_traits import FaultTraits
 
 Kind = TypeVar("Kind")
@@ -34,8 +35,9 @@ class UserClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     declarations: tuple[str, ...]  # lines: see `declarations.py`
     names: dict[str, str]  # path/to/file.py:ClassName -> its name in the declarations
     services: dict[str, ServiceFacts]  # the services whose class is user-defined
+    quorum_tables: dict[str, tuple[QuorumTable, ...]] = {}  # by service, if its quorums are not majorities
     faults: dict[str, FaultTraits] = {}  # by path; a fault that is missing has unknown traits
-    is_exact: bool = True  # False if derived from the source, and some parts could not be read statically
+    is_exact: bool = True  # False if parts of the source could not be read statically, or quorums lack a table
 
     @cached_property
     def _module(self) -> Any:

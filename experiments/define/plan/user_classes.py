@@ -7,13 +7,15 @@ import msgspec
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import settings_from
+from splitbrain.actors.state.quorum_system import MAJORITIES
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.schedule import every_step
-from splitbrain.experiments.define.plan.actors import facts_of, system_path
-from splitbrain.experiments.define.plan.fault_traits import user_traits_of
+from splitbrain.experiments.define.plan.actors import facts_of, quorum_system_of, system_path
+from splitbrain.experiments.define.plan.fault_traits import gives_commands, user_traits_of
 from splitbrain.experiments.define.plan.plan import Plan
 from splitbrain.experiments.define.plan.programs import has_programs
+from splitbrain.experiments.define.plan.quorum_tables import are_complete, tables_of
 from splitbrain.experiments.define.plan.real_servers import has_real_servers
 from splitbrain.experiments.define.plan.stored import UserClasses
 
@@ -51,7 +53,21 @@ def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> UserClasses:
     ]
     declarations = Declarations()
     names = {path: declarations.defined(kind) for path, kind in classes.items()}
-    kinds = ((part, classes.get(system_path(part.system))) for part in plan.parts)
-    services = {part.name: facts_of(plan, part, kind, workloads) for part, kind in kinds if kind is not None}
+    services, quorum_tables, is_exact = {}, {}, True
+    for part in plan.parts:
+        if (kind := classes.get(system_path(part.system))) is None:
+            continue
+        services[part.name] = facts = facts_of(plan, part, kind, workloads)
+        if (quorums := quorum_system_of(plan, part, kind)) is not MAJORITIES:
+            may_change = tuple(range(part.servers)) if gives_commands(plan) else ()
+            quorum_tables[part.name] = tables_of(quorums, facts.deciders, may_change)
+            is_exact &= are_complete(quorum_tables[part.name], may_change)
     faults = {path: user_traits_of(kind) for path, kind in classes.items() if issubclass(kind, Fault)}
-    return UserClasses(declarations=tuple(declarations.lines), names=names, services=services, faults=faults)
+    return UserClasses(
+        declarations=tuple(declarations.lines),
+        names=names,
+        services=services,
+        quorum_tables=quorum_tables,
+        faults=faults,
+        is_exact=is_exact,
+    )

@@ -9,6 +9,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import MembersChanged
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.state.configuration import Configuration
+from splitbrain.actors.state.quorum_system import MAJORITIES, QuorumSystem
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.experiments.measure.metrics.outages import Span, measured
 from splitbrain.experiments.measure.recording import FaultRecord, Observed, Recording, of_kinds
@@ -21,11 +22,13 @@ KINDS = (RoleChanged, MembersChanged, NodeStarted, NodeStopped, NodePaused, Node
 class Roles:
     """Who believes that it leads a group of servers, and who would follow, as their events show it."""
 
-    def __init__(self, servers: Sequence[NodeId], first_members: Configuration | None) -> None:
+    def __init__(
+        self, servers: Sequence[NodeId], first_members: Configuration | None, quorums: QuorumSystem = MAJORITIES
+    ) -> None:
         """Args:
         first_members: None if the group has no voters.
         """
-        self._servers, self._first_members = servers, first_members
+        self._servers, self._first_members, self._quorums = servers, first_members, quorums
         self._members: dict[NodeId, Configuration] = {}
         self._terms: dict[NodeId, int] = {}
         self._leaders: set[NodeId] = set()
@@ -43,7 +46,7 @@ class Roles:
                 self._leaders.discard(node)
 
     def leaders(self, down: Set[NodeId], are_apart: Callable[[NodeId, NodeId], bool]) -> set[NodeId]:
-        """Those that a majority of voters would follow. Without voters: those that are not cut off in a minority."""
+        """Those that a commit quorum would follow. Without voters: those that are not cut off in a minority."""
 
         def can_lead(leader: NodeId) -> bool:
             reached = {node for node in self._servers if node == leader or not are_apart(leader, node)}
@@ -51,7 +54,7 @@ class Roles:
             if members is None:
                 return 2 * len(reached) >= len(self._servers)
             following = {node for node in reached - down if self._terms.get(node, 0) <= self._terms[leader]}
-            return members.election(following) == "won"
+            return self._quorums.commits(members, following)
 
         return set(filter(can_lead, self._leaders - down))
 
@@ -70,7 +73,7 @@ def leaderless_ns(run: Recording) -> int | None:
         own = [observed for observed in events if observed.node in servers]
         has_roles = any(isinstance(observed.event, RoleChanged) for observed in own)
         if has_roles and not may_have_groups(run):
-            roles = Roles(servers, first_members(run, service))
+            roles = Roles(servers, first_members(run, service), run.quorum_system_of(service))
             totals_ns.append(sum(span.cut(*gap) for gap in _gaps(run, roles, own)))
     return max(totals_ns, default=None)
 

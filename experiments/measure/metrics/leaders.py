@@ -60,8 +60,8 @@ LEADERS = (
         "leaderless_ms",
         "ms",
         "measured time without a running, unpaused leader that has a quorum; with several services, the longest. A "
-        "quorum is a majority of the voters that are running, unpaused, connected to the leader and in no later term. "
-        "Without voters, it is half of the servers, connected to the leader",
+        "quorum is enough voters for a commit that are running, unpaused, connected to the leader and in no later "
+        "term. Without voters, it is half of the servers, connected to the leader",
         lambda sample: in_ms(leaderless_ns(sample.recording)),
         "lower",
         0.1,

@@ -12,6 +12,7 @@ from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.actors.history import Abandoned, Invoke, Operation, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone
+from splitbrain.actors.state.quorum_system import MAJORITIES, QuorumSystem
 from splitbrain.cluster.fault_description import Action, TimedAction, Wording
 from splitbrain.cluster.journal import (
     Deployed,
@@ -112,7 +113,7 @@ class ServiceInfo(msgspec.Struct, frozen=True):
     quorums: dict[str, Quorums] = {}  # by workload; empty if the system has no configurable quorums
     shows_calls: bool = False  # whether the recording has all of its calls to other services
     only_coordinates: bool = False  # whether it stores none of its callers' keys
-    has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
+    has_voters: bool = False  # whether it declares servers of which a quorum is enough to answer
     longest_timeout_ns: int = 0  # see `Actor.longest_wait_ns`
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
     unchecked: str = ""  # why some of its invariants are never checked
@@ -121,6 +122,7 @@ class ServiceInfo(msgspec.Struct, frozen=True):
     calls: tuple[str, ...] = ()  # the services that its class declares it calls
     retried_calls: tuple[str, ...] = RETRIED_CALLS  # the functions that it calls until they answer
     tied_servers: tuple[tuple[NodeId, ...], ...] = ()  # groups that a workload's `failover` may keep its clients with
+    quorum_system: QuorumSystem = MAJORITIES  # which of its voters can commit, and which can elect
 
 
 Reaches: TypeAlias = Mapping[NodeId, int]
@@ -207,6 +209,11 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     def asked_until_ns(self) -> int:
         """When clients stopped sending: at the planned time, or at the run's end if that was earlier."""
         return min(self.duration_ns, self.end_ns)
+
+    def quorum_system_of(self, service: str) -> QuorumSystem:
+        """The quorums of a service's voters; majorities if the recording has no facts about it."""
+        known = self.known_of.get(service)
+        return MAJORITIES if known is None else known.quorum_system
 
     @property
     def untrusted_models(self) -> list[str]:

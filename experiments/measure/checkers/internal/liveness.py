@@ -1,7 +1,7 @@
 """Liveness after faults: the healthy servers answer again within a bound, and their leader stays.
 
 No protocol promises progress during faults, so a run must end with a recovery phase: no new fault begins, and those
-that last hit only a minority of the servers. The other servers are the healthy core.
+that last leave enough servers to elect a leader and to commit. Those servers are the healthy core.
 
 Source: the liveness mode of TigerBeetle's simulator; here it is judged from the recording alone.
 """
@@ -16,6 +16,7 @@ from splitbrain.actors.election import FailedBack, RoleChanged
 from splitbrain.actors.errors import RATE_LIMITED
 from splitbrain.actors.history import CallBegan, Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.state.quorum_system import MAJORITIES, QuorumSystem
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.measure.checkers.checker import Checker
@@ -45,6 +46,7 @@ def liveness(
     within_ns: int = WITHIN_NS,
     events: Iterable[Observed] = (),
     deciders: Sequence[NodeId] | None = None,
+    quorums: QuorumSystem = MAJORITIES,
     in_groups: bool = False,
 ) -> Verdict:
     """Once all faults are over, requests get a response within the bound `within`, overall and for each key.
@@ -70,8 +72,8 @@ def liveness(
     Corner cases:
 
     A fault that lasts to the end excuses a wait, so the result is valid or unknown. The exception is a fault that hits
-    only a minority of a system that declares its voters (`Actor.deciders`), as Raft and replicated services do, and no
-    client. A wait is also excused if `routing.failover` keeps a workload's clients with the faulty servers.
+    no client, and spares the quorums of a system that declares its voters (`Actor.deciders`), as Raft and replicated
+    services do. A wait is also excused if `routing.failover` keeps a workload's clients with the faulty servers.
 
     The result is also unknown where Raft guarantees nothing: for a leader that gets enough messages through to stay
     leader but too few to make progress, and for a learner that blocks all other servers.
@@ -83,7 +85,13 @@ def liveness(
     Returns: invalid with the longest wait, or the keys; unknown if the recovery phase is too short, or has no requests.
     """
     phase = recovery_phase_of(
-        faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
+        faults,
+        duration_ns=duration_ns,
+        topology=topology,
+        within_ns=within_ns,
+        events=events,
+        deciders=deciders,
+        quorums=quorums,
     )
     if isinstance(phase, str):
         return Verdict(valid="unknown", checked=0, reason=phase)
@@ -180,6 +188,7 @@ def liveness_of(run: Recording) -> Verdict:
             within_ns=within_ns,
             events=run.events,
             deciders=run.deciders,
+            quorums=_quorums_of(run),
             in_groups=may_have_groups(run),
         )
 
@@ -226,6 +235,12 @@ def _fitted_ns(run: Recording) -> int:
     ended = (operation for operation in run.history if operation.ended_ns is not None)
     request_ns = max(((operation.ended_ns or 0) - operation.invoke_ns for operation in ended), default=0)
     return 3 * max((facts.longest_timeout_ns for facts in run.known_of.values()), default=0) + 2 * request_ns
+
+
+def _quorums_of(run: Recording) -> QuorumSystem:
+    """The quorums of the service that is judged; majorities if several are judged together."""
+    services = [run.topology.focus] if run.topology.focus else list(run.topology.services)
+    return run.quorum_system_of(services[0]) if len(services) == 1 else MAJORITIES
 
 
 def _excuses(fault: FaultRecord, run: Recording) -> bool:
@@ -287,6 +302,7 @@ def stable_leader(
     topology: Topology,
     within_ns: int = WITHIN_NS,
     deciders: Sequence[NodeId] | None = None,
+    quorums: QuorumSystem = MAJORITIES,
 ) -> Verdict:
     """Once all faults have been over for the bound `within`, no returning server replaces the leader.
 
@@ -301,7 +317,13 @@ def stable_leader(
     Returns: invalid with the terms and the nodes; unknown if the recovery phase is shorter, or has no leader.
     """
     phase = recovery_phase_of(
-        faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
+        faults,
+        duration_ns=duration_ns,
+        topology=topology,
+        within_ns=within_ns,
+        events=events,
+        deciders=deciders,
+        quorums=quorums,
     )
     if isinstance(phase, str):
         return Verdict(valid="unknown", checked=0, reason=phase)
@@ -365,6 +387,7 @@ STABLE_LEADER = Checker(
             topology=run.topology,
             within_ns=run.within_ns["stable-leader"],
             deciders=run.deciders,
+            quorums=_quorums_of(run),
         )
     ),
     events=(RoleChanged, FailedBack),

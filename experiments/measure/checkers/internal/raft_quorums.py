@@ -8,6 +8,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, LogRotten, MembersChanged
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.state.configuration import Configuration
+from splitbrain.actors.state.quorum_system import MAJORITIES, QuorumSystem
 from splitbrain.experiments.measure.recording import Observed, of_kinds
 
 LogPosition: TypeAlias = tuple[int, int]
@@ -54,8 +55,9 @@ def in_force(
     duration_ns: int,
     noticed_ns: int,
     ailing: Collection[NodeId],
+    quorums: QuorumSystem = MAJORITIES,
 ) -> list[Configuration]:
-    """The configurations that need a healthy majority: the last committed one, and those after it.
+    """The configurations that need healthy quorums: the last committed one, and those after it.
 
     Configurations that a leader truncated during the recovery phase count too: until then they kept their server from
     leading, and it refused its vote to candidates that lacked them. A configuration is left out if it was never
@@ -98,18 +100,18 @@ def in_force(
     return [now] + [
         configuration
         for position, configuration in sorted(begun.items(), key=lambda item: item[0])
-        if seen_ns[position] <= noticed_ns or _takes_away_too_many(now, configuration, ailing)
+        if seen_ns[position] <= noticed_ns
+        or not quorums.can_recover(configuration, _may_answer(now, configuration, ailing))
     ]
 
 
-def _takes_away_too_many(before: Configuration, after: Configuration, faulty: Collection[NodeId]) -> bool:
-    """Whether the remaining old voters can't decide, even if all new ones answer.
+def _may_answer(before: Configuration, after: Configuration, faulty: Collection[NodeId]) -> set[NodeId]:
+    """The members that answer after a change at best: the healthy ones, and all new voters.
 
-    An operator that removes all healthy servers causes this outage, with correct code too.
+    If they are too few, the operator has caused the outage by removing healthy servers, with correct code too.
     """
     voting = {*before.voters, *before.outgoing}
-    answering = {node for node in after.members if node not in faulty or node not in voting}
-    return after.election(answering) != "won"
+    return {node for node in after.members if node not in faulty or node not in voting}
 
 
 class RecordedLog:
@@ -167,7 +169,12 @@ class RecordedLog:
 
 
 def blocking_learners(
-    events: Iterable[Observed], first: Configuration, healthy: Sequence[NodeId], *, duration_ns: int
+    events: Iterable[Observed],
+    first: Configuration,
+    healthy: Sequence[NodeId],
+    *,
+    duration_ns: int,
+    quorums: QuorumSystem,
 ) -> list[NodeId]:
     """Healthy servers that can't lead by their own logs, but whose refusals keep all others from leading.
 
@@ -189,7 +196,7 @@ def blocking_learners(
 
     def can_lead(node: NodeId, granting: Collection[NodeId] = ()) -> bool:
         votes = [voter for voter in healthy if voter in granting or logs[voter].last <= logs[node].last]
-        return latest[node].election(votes) == "won"
+        return quorums.elects(latest[node], votes)
 
     if any(map(can_lead, candidates)) or not any(can_lead(node, learners) for node in candidates):
         return []

@@ -64,7 +64,8 @@ class Leaders:
             if is_multi_raft:
                 self._roles[group] = Roles(sorted(replicas), members.get(group, Configuration(tuple(replicas))))
             else:
-                self._roles[group] = Roles(servers, first_members(recording, part.name))
+                quorums = recording.quorum_system_of(part.name)
+                self._roles[group] = Roles(servers, first_members(recording, part.name), quorums)
         if known is None or RoleInGroup not in known.system_events:
             self._replicas[ALL].update(servers)  # a standby may never emit a role
         self._ranges: dict[int, RangeChanged] = {}
@@ -139,7 +140,7 @@ class Leaders:
 def _needed_replicas(part: ServicePlan) -> int:
     """How many replicas a leader must reach for a commit, itself included.
 
-    It is 1 for a system with voters, such as Raft, since `Roles` counts no leader that lacks their majority.
+    It is 1 for a system with voters, such as Raft, since `Roles` counts no leader that lacks a commit quorum.
     """
     settings = part.system.settings
     if part.system.name == "broker":

@@ -1,12 +1,15 @@
 """What a service without a leader can do, as a store with quorums: whether enough of its servers reach each other."""
 
+from collections.abc import Callable
+from functools import partial
+
 from splitbrain.actors.settings import settings_from
-from splitbrain.actors.state.consistency import majority
+from splitbrain.actors.state.configuration import Configuration
 from splitbrain.experiments.define.plan import Plan
 from splitbrain.experiments.define.plan.actors import system_in_plan
 from splitbrain.experiments.define.plan.plan import ServicePlan
 from splitbrain.experiments.measure.recording import Recording
-from splitbrain.experiments.results.harms.causes.conditions import Ability, Condition
+from splitbrain.experiments.results.harms.causes.conditions import Ability, Condition, Nodes
 
 
 class Quorums:
@@ -18,14 +21,15 @@ class Quorums:
         self._part = part
         self._system = system_in_plan(plan, part.system)
         self._servers = recording.topology.services[part.name]
-        self._quorum_size = 0  # how many servers one of them must reach, itself included; 0 without quorums
+        self._is_quorum: Callable[[Nodes], bool] | None = None  # of the servers that one reaches; None: it needs none
         known = recording.known_of.get(part.name)
         if known and known.has_voters:
             self._servers = known.deciders
-            self._quorum_size = majority(len(self._servers))
+            self._is_quorum = partial(known.quorum_system.commits, Configuration(known.deciders))
         elif known and known.quorums:
             # A workload can do something while it has the smaller of its quorums, and every workload must be able to.
-            self._quorum_size = max(min(quorum.r, quorum.w) for quorum in known.quorums.values())
+            size = max(min(quorum.r, quorum.w) for quorum in known.quorums.values())
+            self._is_quorum = (lambda reached: len(reached) >= size) if size else None
 
     def under(self, condition: Condition, *, has_first_ring: bool) -> Ability:
         """What the service can do under a condition.
@@ -34,13 +38,13 @@ class Quorums:
         not known after that. In all other cases it is enough that any server reaches a quorum.
         """
         up = frozenset(self._servers) - condition.silent
-        if not self._quorum_size:
+        if self._is_quorum is None:
             return Ability(answering=up if self._system.any_server else None)
         if len(up) == len(self._servers) and not condition.cuts:
             return Ability(answering=up)
         if has_first_ring and (ability := self._on_ring(condition)):
             return ability
-        is_enough = any(len(condition.reached_by(server, self._servers)) >= self._quorum_size for server in up)
+        is_enough = any(self._is_quorum(condition.reached_by(server, self._servers)) for server in up)
         return Ability() if is_enough else Ability(lacks={"too_few_replicas"})
 
     def _on_ring(self, condition: Condition) -> Ability | None:

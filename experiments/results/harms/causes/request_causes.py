@@ -17,7 +17,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.state.configuration import Configuration
 from splitbrain.experiments.define.plan import Plan
+from splitbrain.experiments.measure.metrics.leaderless import first_members
 from splitbrain.experiments.measure.recording import Recording
 from splitbrain.experiments.measure.recording.span import Span
 from splitbrain.experiments.measure.users.constants import DELIVERY
@@ -164,11 +166,13 @@ def _start_periods(recording: Recording, service: str, states: Sequence[ServiceS
     While the service works, a start explains only the requests that went to that server: see `failed_at_starts`.
     """
     servers = frozenset(recording.topology.services[service])
+    members = first_members(recording, service) or Configuration(tuple(servers))
+    quorums = recording.quorum_system_of(service)
     periods = []
     for state in states:
         starting = state.condition.starting & servers
-        is_majority_up = 2 * len(servers - state.condition.down - starting) > len(servers)
-        if starting and ("no_server" in state.lacks or ("no_leader" in state.lacks and not is_majority_up)):
+        are_enough_up = quorums.can_recover(members, servers - state.condition.down - starting)
+        if starting and ("no_server" in state.lacks or ("no_leader" in state.lacks and not are_enough_up)):
             periods.append((state.span, _starting_cause(recording, starting)))
     return periods
 
