@@ -305,7 +305,11 @@ REPLICAS = (
         events=(Held,),
     ),
     Metric(
-        "hints_kept", "count", "writes kept for owners that were down", _of_events(replication.hints), events=(Hinted,)
+        "hints_kept",
+        "count",
+        "writes and repairs kept for owners that were down",
+        _of_events(replication.hints),
+        events=(Hinted,),
     ),
     Metric(
         "handoff_keys",

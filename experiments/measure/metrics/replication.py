@@ -56,7 +56,7 @@ def _background_totals(events: Iterable[Observed]) -> dict[str, dict[str, int]]:
 
 
 def hints(events: Iterable[Observed]) -> int | None:
-    """The number of hints: writes kept for owners that were down."""
+    """The number of hints: writes and repairs kept for owners that were down."""
     hinted = (observed.event for observed in of_kinds(events, Hinted))
     return sum(event.keys for event in hinted if isinstance(event, Hinted) and event.keys > 0) or None
 
