@@ -58,9 +58,17 @@ def fields_with_raft(kind: type[Settings]) -> dict[str, type[Settings]]:
 
 
 def _with_timeout[S: RaftSettings](settings: S, written: Collection[str], round_trip_ns: int) -> S:
-    if "election_timeout_ns" in written or declaring_class(type(settings), "election_timeout_ns") is not RaftSettings:
+    def is_unset(name: str) -> bool:
+        return name not in written and has_built_in_default(type(settings), name)
+
+    if not is_unset("election_timeout_ns"):
         return settings
     steps = math.ceil(ROUND_TRIPS * round_trip_ns / ROUNDED_TO_NS)
     shortest_ns = max(settings.election_timeout_ns[0], steps * ROUNDED_TO_NS)
-    is_early = settings.early_election or "early_election" not in written
+    is_early = settings.early_election or is_unset("early_election")
     return replace(settings, election_timeout_ns=(shortest_ns, 2 * shortest_ns), early_election=is_early)
+
+
+def has_built_in_default(kind: type[RaftSettings], name: str) -> bool:
+    """Whether no subclass declares a setting anew."""
+    return declaring_class(kind, name) is declaring_class(RaftSettings, name)

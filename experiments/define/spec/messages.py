@@ -115,7 +115,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     if key == "service" and above[:1] == ["workload"] and "rate" in known:
         return f"unknown key {key!r}; it belongs one level up, beside {above[-1]}: {{{above[-1]}: ..., service: NAME}}"
     if key == LIKE:
-        return f"unknown key {key!r}; only these systems have it: {like_choices()}"
+        return f"unknown key {key!r}; only these systems have it: {like_choices()}; a subclass of Raft takes {PAPER}"
     if key.lower() == "cassandra" and "dynamo" in known:
         real = "`splitbrain run dynamo-vs-cassandra` runs the real server beside it"
         line = like_line("cassandra", above[-1] if above else "system")

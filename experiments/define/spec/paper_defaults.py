@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any
 
-from splitbrain.actors.annotations import declaring_class
+from splitbrain.actors.annotations import field_types
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.user_class import NoSuchClass
-from splitbrain.experiments.define.spec.election_timeouts import fields_with_raft
+from splitbrain.experiments.define.spec.election_timeouts import fields_with_raft, has_built_in_default
 from splitbrain.experiments.define.spec.messages import LIKE
 from splitbrain.experiments.define.spec.overrides import SETTINGS
 from splitbrain.experiments.define.spec.systems import own_system
@@ -63,8 +63,12 @@ def _settings_with_defaults(kind: type[Settings], written: Any) -> Any:
     own = written or {}
     if issubclass(kind, RaftSettings):
         return own if LIKE in own and LIKE not in kind.__struct_fields__ else _earlier_defaults(kind) | own
-    rafts = {file_key(name): inner for name, inner in fields_with_raft(kind).items()}
-    return own | {key: _settings_with_defaults(inner, own.get(key)) for key, inner in rafts.items()}
+    rafts = {}
+    for name, inner in fields_with_raft(kind).items():
+        key, is_optional = file_key(name), field_types(kind)[name] is not inner
+        if own.get(key) is not None or not is_optional:
+            rafts[key] = _settings_with_defaults(inner, own.get(key))
+    return own | rafts
 
 
 def _earlier_defaults(kind: type[RaftSettings]) -> dict[str, Any]:
@@ -74,4 +78,4 @@ def _earlier_defaults(kind: type[RaftSettings]) -> dict[str, Any]:
     from splitbrain.actors.services.replicated import GroupSettings
 
     values = TIMEOUT if issubclass(kind, MultiRaftSettings | GroupSettings) else TIMEOUT | GUARDS
-    return {file_key(name): value for name, value in values.items() if declaring_class(kind, name) is RaftSettings}
+    return {file_key(name): value for name, value in values.items() if has_built_in_default(kind, name)}

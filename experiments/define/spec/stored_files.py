@@ -103,11 +103,11 @@ def revision_warnings(tree: Tree) -> list[Problem]:
 
 def _stored_revision(path: Path, text: str) -> int | None:
     """The revision that has stored a file; None for a file of the user's."""
+    if header := header_of(text):  # a run's copy of a finding is as old as the finding
+        return header.revision
     if path.name == "experiment.yaml" and os.path.isfile(plan := path.with_name("plan.json")):
         with suppress(OSError, ValueError, msgspec.DecodeError):
             return decode_json(plan.read_bytes(), _Plan).revision
-    if header := header_of(text):
-        return header.revision
     if SWEEP_FILE.fullmatch(path.name):
         return REVISION
     return FIRST_REVISION if is_old_finding(text) else None
