@@ -130,7 +130,7 @@ def test_a_hunt_takes_such_steps(tmp_path):
 @pytest.mark.parametrize("target", ["follower", "follower in us-east-1"])
 def test_follower_spares_a_leader_that_is_cut_off(target):
     steps = f"{{at: 1s, partition: {{isolate: leader}}}}, {{every: 100ms, start: 3s, for: 1ms, pause: {target}}}"
-    written = document(steps, cluster={"regions": {"us-east-1": 5}})
+    written = document(steps, cluster={"regions": {"us-east-1": 5}}, system={"raft": {"check_quorum": False}})
     cut, *paused = (fault.nodes for fault in recorded(written).faults)
     assert paused
     assert cut not in paused

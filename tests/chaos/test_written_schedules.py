@@ -179,7 +179,8 @@ def test_a_restart_has_no_end_but_its_down(end):
 
 def test_an_election_timeout_must_exceed_the_round_trip_to_a_majority():
     far = {"regions": {"sa-east-1": 1, "af-south-1": 1, "ap-southeast-2": 1}}
-    (warning,) = warnings("", cluster=far)
+    assert warnings("", cluster=far) == []
+    (warning,) = warnings("", cluster=far, system={"raft": {"election_timeout": "150ms..300ms"}})
     assert warnings("", cluster=far, system={"raft": yaml.safe_load(warning.partition("write ")[2])}) == []
 
 

@@ -41,8 +41,8 @@ DESIGNS = [Design(*values) for values in product((10, 2, 1000), (1000, 300, 2000
 def make_design(store: Path, number: int, design: Design) -> None:
     """As after an edit of the file: nothing but the plan has the values. A default is not written."""
     raft = {"election_timeout_ns": [design.timeout_ms * MS, 2 * design.timeout_ms * MS]}
-    if design.pre_vote:
-        raft["pre_vote"] = True
+    if not design.pre_vote:
+        raft["pre_vote"] = False
     cluster = replace(PLAIN.cluster, fsync_ns=design.fsync_ms * MS)
     make_run(store, number, cluster=cluster, system=PartPlan(name="raft", settings=raft))
 
@@ -174,7 +174,7 @@ def test_one_plan_is_read_for_all_seeds_of_a_design(tmp_path, monkeypatch):
         make_design(tmp_path, number, DESIGNS[number % 2])
     opened, read_run = [], listed_plans.read_run
     monkeypatch.setattr(listed_plans, "read_run", lambda path: opened.append(path) or read_run(path))
-    assert "pre_vote=true" in splitbrain("list", "--sort", "cluster.fsync", store=tmp_path).out
+    assert "pre_vote=false" in splitbrain("list", "--sort", "cluster.fsync", store=tmp_path).out
     assert len(opened) == 2
 
 

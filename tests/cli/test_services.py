@@ -129,13 +129,13 @@ def test_a_call_that_nobody_waits_for_has_a_slice_of_its_own(store: Path) -> Non
 
 
 def test_settings_are_told_by_service(store: Path) -> None:
-    changed = ("--set", "services.db.raft.pre_vote=true", "--set", "services.web.nodes=1")
+    changed = ("--set", "services.db.raft.pre_vote=false", "--set", "services.web.nodes=1")
     assert splitbrain("run", store.parent / "small.yaml", *changed, store=store).code == 0
     document = splitbrain("compare", "@last~1", "@last", "--json", store=store).document
     assert {one["path"]: [one["a"], one["b"]] for one in document["differs"]} == {
         "cluster.nodes": [6, 5],
         "services.web.nodes": [2, 1],
-        "services.db.raft.pre_vote": [False, True],
+        "services.db.raft.pre_vote": [True, False],
     }
     assert splitbrain("rm", "@last", "--yes", store=store).code == 0
 

@@ -95,7 +95,7 @@ UNUSED_BY_A_PLAIN_RUN = (
     "splitbrain.experiments.run.plan_checks",
     "splitbrain.experiments.results.store.verified",
 )
-MOST_MODULES = 548  # each costs about a thousandth of the run
+MOST_MODULES = 552  # each costs about a thousandth of the run
 
 
 def test_a_run_of_one_operation_imports_no_feature_that_it_does_not_use(tmp_path: Path) -> None:

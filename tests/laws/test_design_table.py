@@ -302,7 +302,7 @@ def test_a_tag_names_its_side_however_that_is_selected(tmp_path, command):
 def test_sweeps_over_different_settings_share_a_page_and_group_by_pairs_their_other_settings(tmp_path, command):
     file = write(tmp_path, experiment(chaos=[], expect=["availability > 0.5"]))
     command("sweep", file, "--over", "cluster.fsync=2ms,10ms", "--jobs", 1)
-    command("sweep", file, "--over", "system.raft.pre_vote=true", "--jobs", 1)
+    command("sweep", file, "--over", "system.raft.pre_vote=false", "--jobs", 1)
     assert command("report", "--since", "1h", "-o", tmp_path / "page.html").code == 0
     document = command("compare", "--since", "1h", "--group-by", "system.raft.pre_vote", "--json").document
     (p50,) = (row for row in document["metrics"] if row["name"] == "latency_p50_ms")

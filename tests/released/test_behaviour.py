@@ -30,11 +30,20 @@ def input_of(scenario):
     return json.dumps({key: scenario[key] for key in ("files", "steps")})
 
 
+def like_paper(scenario):
+    """With the changelog's upgrade step, because many keys exist only if the elections go as they did."""
+
+    def upgraded(text):
+        return re.sub(r"(?m)^system: raft$", "system: {raft: {}}", text).replace("raft: {", "raft: {like: paper, ")
+
+    return scenario | {"files": {name: upgraded(text) for name, text in scenario["files"].items()}}
+
+
 @pytest.mark.costly
 @pytest.mark.parametrize("name", CASES)
 def test_exit_codes_and_keys_stay(name, tmp_path):
     """Values follow from the runs, so they are compared only while the revision is that of the release."""
-    scenario = RECORDED[name]
+    scenario = RECORDED[name] if name == "catalog" else like_paper(RECORDED[name])
     today = observed(input_of(scenario), tmp_path)
     lost = {step: set(facts) - today[step] for step, facts in scenario["facts"].items()}
     lost = {step: facts for step, facts in lost.items() if step not in WITHDRAWN_STEPS}

@@ -301,8 +301,8 @@ def test_wrong_requests_name_the_remedy() -> None:
 
 def test_a_condition_that_does_not_come_to_hold_raises() -> None:
     sim = splitbrain.simulate(RAFT)
-    with pytest.raises(TimeoutError, match="within 100ms; it is 100ms now"):
-        sim.run_until(lambda: sim.leader, within="100ms")
+    with pytest.raises(TimeoutError, match="within 1ms; it is 1ms now"):
+        sim.run_until(lambda: sim.leader, within="1ms")
     with pytest.raises(TimeoutError, match="before the run ended; it is 1200ms now"):
         sim.run_until(lambda: False)
 

@@ -143,7 +143,7 @@ def test_restore_is_the_inverse_of_state(before, after):
     server, node = raft()
     live(server, node, before)
     other_node = FakeNode(0, servers=3, clients=7)
-    other = Raft(other_node, RaftSettings())
+    other = Raft(other_node, server.settings)
     other.restore(server.state())
     assert other.state() == server.state()
     other_node.timers = dict(node.timers)

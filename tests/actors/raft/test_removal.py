@@ -76,7 +76,7 @@ def test_without_notices_the_clients_of_a_removed_server_lose_operations():
 @pytest.mark.costly
 @pytest.mark.parametrize(("notices", "disrupts"), [(False, True), ("auto", False), (True, False)])
 def test_notices_keep_a_removed_server_from_deposing_leaders_of_plain_raft(notices, disrupts):
-    events = recorded({"removal_notices": notices}, REMOVAL).events
+    events = recorded({"like": "paper", "removal_notices": notices}, REMOVAL).events
     assert any(isinstance(one.event, RoleChanged) and one.event.term > 1 for one in events) == disrupts
 
 

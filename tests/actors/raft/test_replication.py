@@ -4,12 +4,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.fake_node import command, tell
-from support.raft.alone import CLIENT, agree, append, disk, entries, entry, leader, raft, terms
+from support.raft.alone import CLIENT, agree, append, disk, entries, entry, leader, paper, raft, terms
 
 from splitbrain.actors.client import Reply, Request
 from splitbrain.actors.events.logs import Committed, LogChanged
 from splitbrain.actors.protocols.raft.messages import Appended, AppendEntries, Rejected, Vote
-from splitbrain.actors.protocols.raft.settings import RaftSettings
 
 
 def test_a_follower_refuses_entries_behind_one_that_it_lacks():
@@ -232,7 +231,7 @@ def test_a_hint_beyond_what_was_refused_still_goes_back():
 
 def test_a_leader_pipelines_and_a_batch_bounds_a_message():
     """It probes with one message; once that is agreed to, all that the window has room for leaves at once."""
-    server, node = raft(disk(1, entries(*[1] * 20)), settings=RaftSettings(batch=4, in_flight=3))
+    server, node = raft(disk(1, entries(*[1] * 20)), settings=paper(batch=4, in_flight=3))
     node.fire(server, "election")
     tell(server, 1, Vote(2, True))
     node.forget()

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.costly
 BUSY = stalls(500, 40, count=60, every_ms=45)
 NOW_AND_THEN = stalls(1_500, 40, count=2, every_ms=1_000)
 SHORT = {"duration": "3s"}
-CLOSED_LOOP = {"workload": {"register": {"clients": 1, "timeout": "500ms"}}}
+CLOSED_LOOP = {"system": {"raft": {"like": "paper"}}, "workload": {"register": {"clients": 1, "timeout": "500ms"}}}
 ALL_ROWS = {"has_cells": True, "with_named": True}
 SLOW_DISKS = {"cluster": {"nodes": 3, "fsync": "15ms"}}
 

@@ -93,7 +93,7 @@ check: [writes-kept]
 
 def test_one_schedule_is_the_same_for_clusters_of_two_sizes_and_failures_are_no_latency(compared):
     comparison = compared("""
-system: {raft: {first_leader: n1}}
+system: {raft: {like: paper, first_leader: n1}}
 variants: {four: {cluster.nodes: 4}, five: {cluster.nodes: 5}}
 workload: {register: {rate: 30/s, timeout: 1s}}
 duration: 18s
@@ -111,7 +111,7 @@ def test_the_region_of_one_runs_next_leader_is_no_gain(compared):
     comparison = compared(
         """
 cluster: {regions: {ny: 2, lon: 1}, latency: {ny: {lon: 100ms}}}
-system: {raft: {first_leader: ny}}
+system: {raft: {like: paper, first_leader: ny}}
 variants: {short: {system.raft.election_timeout: 500ms..1s}, long: {system.raft.election_timeout: 2s..4s}}
 workload: {register: {rate: 12/s, timeout: 1s}}
 duration: 10s
@@ -126,7 +126,7 @@ scenarios: common
 
 ANOTHER_SCHEDULE = """
 cluster: {nodes: 3}
-system: {raft: {first_leader: n3}}
+system: {raft: {like: paper, first_leader: n3}}
 workload: {register: {rate: 30/s, timeout: 500ms}}
 duration: 7s
 max_affected: all

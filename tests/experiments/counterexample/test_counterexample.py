@@ -19,7 +19,7 @@ FAILS: dict[str, Any] = {
     "name": "forgetful",
     "description": "n2 is cut off while the others commit, and wins the next election with an empty log.",
     "cluster": {"nodes": 3},
-    "system": {"raft": {"mutant": "no-log-freshness"}},
+    "system": {"raft": {"like": "paper", "mutant": "no-log-freshness"}},
     "workload": {"register": {"clients": 2, "keys": 1, "rate": "20/s"}},
     "duration": "800ms",
     "seed": 2,

@@ -41,7 +41,7 @@ check: [linearizable]
 TWO_LEADERS = """
 name: two-leaders
 cluster: {nodes: 4, latency: lan}
-system: {raft: {mutant: half-is-majority}}
+system: {raft: {like: paper, mutant: half-is-majority}}
 workload: {register: {clients: 1, rate: 10/s}}
 duration: 1s
 chaos: [{at: 0s, partition: {between: [[n1, n2], [n3, n4]]}, for: 900ms}, {at: 800ms, pause: {nodes: n1}, for: 50ms}]

@@ -148,7 +148,8 @@ def test_a_stalled_disk_waits_for_its_move_and_a_dropped_copy_loses_nothing(raft
 
 
 def test_a_faulty_disk_fails_within_the_move_that_writes(tmp_path):
-    with session_of(written(tmp_path, RAFT | {"chaos": [{"at": "1ms", "torn_write": {"nodes": "n1"}}]})) as session:
+    keys = {"system": {"raft": {"like": "paper"}}, "chaos": [{"at": "1ms", "torn_write": {"nodes": "n1"}}]}
+    with session_of(written(tmp_path, RAFT | keys)) as session:
         player = Player(session, session.outline()["faults"][0])
         player.act(["timer", 0, "election"])
     assert player.offers["down"] == [0]

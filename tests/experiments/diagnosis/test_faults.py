@@ -158,7 +158,8 @@ def test_a_chance_streak_among_many_losses_is_no_partition(tmp_path):
 
 
 def test_the_first_election_does_not_hide_a_partition_from_few_clients(tmp_path):
-    system = "cluster: {nodes: 3, fsync: 10ms}\nsystem: raft\nworkload: {register: {clients: 2, timeout: 1s}}\n"
+    system = "cluster: {nodes: 3, fsync: 10ms}\nsystem: {raft: {early_election: false}}\n"
+    system += "workload: {register: {clients: 2, timeout: 1s}}\n"
     with run(tmp_path, system, "{at: 3s, partition: {isolate: leader}, for: 1500ms}") as stored:
         found = why(stored)
     assert (found.cause, found.evidence[-1]) == ("partition", words.SLOW_START)

@@ -23,7 +23,7 @@ from splitbrain.experiments.results.store.harms import Cause
 from splitbrain.experiments.results.upgrade.recording import upgraded_fault
 from tests.support.command import splitbrain as command
 
-RAFT = {"raft": {"election_timeout": "500ms..600ms", "first_leader": "n1", "pre_vote": True}}
+RAFT = {"raft": {"election_timeout": "500ms..600ms", "first_leader": "n1", "check_quorum": False}}
 BALANCED = {"lb": {"balancer": {"to": "app"}}, "app": {"nodes": 2, "api": {"request": "5ms"}}}
 CALLS = {"calls": {"rate": "20/s", "mix": {"read": "100%"}, "timeout": "2s"}}
 OWN_STORE = """

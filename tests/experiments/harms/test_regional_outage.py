@@ -7,7 +7,7 @@ from support.command import splitbrain, write
 
 EXPERIMENT = {
     "name": "cut",
-    "system": {"raft": {"first_leader": "eu-west-1"}},
+    "system": {"raft": {"like": "paper", "first_leader": "eu-west-1"}},
     "cluster": {"regions": {"us-east-1": 2, "eu-west-1": 1}},
     "workload": {"register": {"rate": "40/s", "timeout": "500ms"}},
     "duration": "6s",

@@ -82,5 +82,5 @@ def test_explain_gives_the_identifier_and_the_title(word, metric):
 def test_explain_prints_shared_settings_once_and_then_the_defaults_that_differ():
     text = " ".join(splitbrain("explain", "raft").out.split())
     assert text.count("promote_lag") == 1
-    assert "defaults to `pre_vote: true`, `check_quorum: true`, `snapshot_every: 10000`." in text
+    assert "defaults to `snapshot_every: 10000`." in text
     assert all(term["settings"] for term in splitbrain("explain", "raft", "--json").document["terms"])

@@ -221,7 +221,7 @@ def test_an_error_in_a_products_value_is_at_the_line_of_like(tmp_path):
 def test_a_wrong_like_gets_one_error_that_lists_what_exists(keys):
     ((path, message),) = errors(**keys)
     assert path.endswith(".like")
-    assert message.endswith("dynamo: {like: cassandra} or raft: {like: etcd}")
+    assert "dynamo: {like: cassandra} or raft: {like: etcd} or raft: {like: paper}" in message
 
 
 def test_the_error_for_the_system_cassandra_has_a_line_to_paste():

@@ -90,11 +90,11 @@ def _values(rng, kind, unit, default, layout):
 
 
 def as_file(settings):
-    """The keys of an experiment file for those settings that differ from their defaults."""
+    """The keys of an experiment file for those settings that differ from their defaults, or would be derived."""
     return {
         file_key(field.name): _written(value, {unit for _, unit in _alternatives(field.type)})
         for field, value in zip(msgspec.structs.fields(settings), msgspec.structs.astuple(settings), strict=True)
-        if value != field.default
+        if value != field.default or field.name == "election_timeout_ns"
     }
 
 

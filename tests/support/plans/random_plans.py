@@ -53,7 +53,8 @@ def system_of(draw: Random) -> PartPlan:
         return PartPlan(name="bully", settings={"heartbeat_ns": 30 * MS, "timeout_ns": 100 * MS})
     least = draw.choice([30, 100, 300]) * MS
     mutant = draw.choice([None, None, *MUTANTS["raft"]])
-    return PartPlan(name="raft", settings={"election_timeout_ns": (least, 2 * least), "mutant": mutant})
+    paper = {"pre_vote": False, "check_quorum": False}  # in these short runs, it holds more elections
+    return PartPlan(name="raft", settings={"election_timeout_ns": (least, 2 * least), "mutant": mutant, **paper})
 
 
 def workload_of(draw: Random, *, fast: bool) -> WorkloadPlan:

@@ -141,11 +141,15 @@ HELD_UP = {
     "a store in memory, whose last holder is cut off": (IN_MEMORY, "r: 1, w: 1", EMPTIED),
     "a store in memory, without events": (f"{IN_MEMORY}record: history", "", EMPTIED),
     "a strict store, by local quorums": (LOCAL_QUORUMS, "", "{at: 500ms, partition: {isolate: n3}}"),
+    "a store, by corrupt": (
+        BUSY_STORE.replace("w: 1", "w: 1, read_repair: none"),
+        "",
+        "{at: 500ms, corrupt: {nodes: n2, share: 80%}}",
+    ),
     **{
         f"a store, by {fault}": (BUSY_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
         for fault, settings in {
             "bandwidth": "rate: 300B/s",
-            "corrupt": "share: 80%",
             "delay": "time: 3s",
             "read_only": "",
             "restart_loop": "down: 4s",

@@ -129,7 +129,7 @@ def test_a_leader_that_is_cut_off_steps_down_and_rejoins(check_quorum, within_ms
 def test_a_leader_that_crashes_neither_steps_down_nor_rejoins():
     cut = {"at": "500ms", "for": "400ms", "partition": {"isolate": "leader"}}
     for chaos in ([{"at": "500ms", "crash": {"nodes": "n3"}}], [cut, {"at": "800ms", "restart": {"nodes": "n3"}}]):
-        metrics = Spied().run(rafts(chaos))
+        metrics = Spied().run(rafts(chaos, check_quorum=False))
         assert metrics["reelection_p50_ms"] > 0
         assert metrics.get("step_down_p50_ms") is metrics.get("rejoin_p50_ms") is None
 
