@@ -2,7 +2,7 @@
 name: failures
 cluster: {regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}}
 variants:
-  raft: {system: {raft: {election_timeout: 1s..2s, pre_vote: true, first_leader: us-east-1}}}
+  raft: {system: {raft: {first_leader: us-east-1}}}
   dynamo: {system: {dynamo: {n: 3, r: 1, w: 1}}}
 workload: {set: {rate: 60/s, keys: 8, mix: {add: 50%, read: 50%}}}
 duration: 30s

@@ -19,6 +19,8 @@ WITHDRAWN_FACTS = re.compile(
     r"|\.(emulated|postgres)-a?sync with 1 workloads"
 )
 """It also withdraws the metric `unanswered`, losses without final reads, and the register of one built-in file."""
+OF_RAFT_RUNS = re.compile(r"answered=any\]|stale_share\[age=|\.usual_harms|\.params\.system\.raft\.")
+"""Keys that depend on how a run goes. The scenario `overrides` runs today's built-in files, with today's Raft."""
 CASES = [
     pytest.param(name, id="-".join(re.findall(r"\w+", name)), marks=MARKS.get(name, ()))
     for name in RECORDED
@@ -48,6 +50,8 @@ def test_exit_codes_and_keys_stay(name, tmp_path):
     lost = {step: set(facts) - today[step] for step, facts in scenario["facts"].items()}
     lost = {step: facts for step, facts in lost.items() if step not in WITHDRAWN_STEPS}
     lost = {step: {fact for fact in facts if not WITHDRAWN_FACTS.search(fact)} for step, facts in lost.items()}
+    if name == "overrides":
+        lost = {step: {fact for fact in facts if not OF_RAFT_RUNS.search(fact)} for step, facts in lost.items()}
     values = {step: {fact for fact in facts if " = " in fact} for step, facts in lost.items()}
     assert_none_lost({step: facts - values[step] for step, facts in lost.items()})
     if REVISION == LAST_REVISION:

@@ -18,7 +18,7 @@ WIDTH, MARGIN = 1100, 16  # pixels
 LOST_LEADER = """\
 name: lost-leader
 cluster: {nodes: 5}
-system: raft
+system: {raft: {like: paper}}
 workload: {register: {rate: 100/s, timeout: 200ms}}
 duration: 15s
 warm_up: 1s

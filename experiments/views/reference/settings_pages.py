@@ -77,14 +77,15 @@ def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
         kind = term.settings or Settings
         links = [f"the {text}" for base, text in reversed(_LINKS.items()) if issubclass(kind, base)]
         rows = [] if kind in SHARED.values() else _rows(kind)
-        for name, earlier in tables.items():
+        is_linked_to = kind is RaftSettings  # so its table must be whole
+        for name, earlier in () if is_linked_to else tables.items():
             shared = [row for row in rows if row in earlier]
             if len(shared) > 1:  # a single row is quicker to read than to look up
                 links.append(f"the keys {code_list(row.key for row in shared)} of {link(name)}")
                 rows = [row for row in rows if row not in shared]
         tables[term.name] = rows
         yield from (f"## {term.name}", prose(term.paragraph))
-        if links and kind is not RaftSettings:  # whose link leads to this section
+        if links and not is_linked_to:
             yield f"It takes {', and '.join(links)}."
         yield settings_table(rows)
 
