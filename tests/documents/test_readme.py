@@ -27,7 +27,7 @@ def test_the_demo_decides_on_its_objective():
 @pytest.mark.costly
 def test_while_europe_is_cut_off_raft_fails_its_requests_and_dynamo_returns_stale_reads(tmp_path):
     claims = [
-        "raft.availability[region=eu-west-1,during=partition] < 10%",
+        "raft.longest_outage_ms[region=eu-west-1] >= 5s",
         "dynamo.availability[during=partition] == 100%",
         "dynamo.stale_reads_share[during=partition] > 50%",
     ]

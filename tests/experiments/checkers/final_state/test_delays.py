@@ -51,6 +51,7 @@ system: {dynamo: {r: 1, w: 1}}
 workload: {siblings: {clients: 10, rate: 100/s, keys: 60, timeout: 300ms, settle: 8s}}
 check: [writes-kept]
 """
+UNREPAIRED_STORE = BUSY_STORE.replace("w: 1", "w: 1, read_repair: none")  # so that fallbacks stay behind
 TWO_STORES = """
 services: {asked: {nodes: 3, dynamo: {conflicts: lww, SETTINGS}}, other: {nodes: 3, dynamo: {}}}
 workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
@@ -141,15 +142,11 @@ HELD_UP = {
     "a store in memory, whose last holder is cut off": (IN_MEMORY, "r: 1, w: 1", EMPTIED),
     "a store in memory, without events": (f"{IN_MEMORY}record: history", "", EMPTIED),
     "a strict store, by local quorums": (LOCAL_QUORUMS, "", "{at: 500ms, partition: {isolate: n3}}"),
-    "a store, by corrupt": (
-        BUSY_STORE.replace("w: 1", "w: 1, read_repair: none"),
-        "",
-        "{at: 500ms, corrupt: {nodes: n2, share: 80%}}",
-    ),
     **{
-        f"a store, by {fault}": (BUSY_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
+        f"a store, by {fault}": (UNREPAIRED_STORE, "", f"{{at: 500ms, {fault}: {{nodes: n2, {settings}}}}}")
         for fault, settings in {
             "bandwidth": "rate: 300B/s",
+            "corrupt": "share: 80%",
             "delay": "time: 3s",
             "read_only": "",
             "restart_loop": "down: 4s",
