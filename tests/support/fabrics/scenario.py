@@ -150,7 +150,7 @@ def client_pool(workload: Workload, *, stop_after_ns: int, name: str = "append")
     )
 
 
-RAFT = RaftSettings(election_timeout_ns=(150 * MS, 300 * MS))
+RAFT = RaftSettings(election_timeout_ns=(150 * MS, 300 * MS), pre_vote=False, check_quorum=False)  # the paper's
 
 
 def raft_setup(

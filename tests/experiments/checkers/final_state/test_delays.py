@@ -44,7 +44,9 @@ workload: {siblings: {clients: 6, rate: 30/s, keys: 10, settle: 8s}}
 check: [writes-kept]
 """
 # Only its detector notices a silent or a healed server.
-UNAWARE_STORE = STORE.replace("3}", "5}").replace("w: 1", "w: 1, avoid_silent: false, speculative_retry: 0s")
+UNAWARE_STORE = STORE.replace("3}", "5}").replace(
+    "w: 1", "w: 1, avoid_silent: false, speculative_retry: 0s, read_repair: none"
+)
 BUSY_STORE = """
 cluster: {nodes: 5}
 system: {dynamo: {r: 1, w: 1}}
