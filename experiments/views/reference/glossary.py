@@ -17,7 +17,7 @@ from splitbrain.actors.settings import Settings, file_key
 from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.define.spec.catalogue import CATALOG, names_of_experiments
 from splitbrain.experiments.define.spec.document import read_tree
-from splitbrain.experiments.define.spec.messages import LIKE, SYSTEM_OF_PRODUCT, like_line
+from splitbrain.experiments.define.spec.messages import LIKE, PAPER, SYSTEM_OF_PRODUCT, like_line
 from splitbrain.experiments.define.spec.setting_text import allowed_values, default_text, purposes
 from splitbrain.experiments.views.reference.terms import METRIC_OF_HEAD, TERMS
 
@@ -49,11 +49,16 @@ def systems(only: Names = None) -> Iterator[Term]:
         module = inspect.getmodule(kind)
         term = term_from_docstring("system", name, (module and module.__doc__) or kind.__doc__, kind.settings_type)
         pointers = [
-            f"`{like_line(product)}` is the model of {product}; `splitbrain explain {product}` lists its settings."
+            f"`{like_line(product)}` is the model of {_in_sentence(product)}; "
+            f"`splitbrain explain {product}` lists its settings."
             for product, system in SYSTEM_OF_PRODUCT.items()
             if name in (product, system)
         ]
         yield term._replace(paragraph="\n\n".join((term.paragraph, *pointers)))
+
+
+def _in_sentence(product: str) -> str:
+    return "the paper's algorithm" if product == PAPER else product
 
 
 def products(only: Names = None) -> Iterator[Term]:
@@ -61,7 +66,7 @@ def products(only: Names = None) -> Iterator[Term]:
     for name in _among(SYSTEM_OF_PRODUCT, only):
         from splitbrain.experiments.define.spec.products import file_of
 
-        line = f"The settings with which {SYSTEM_OF_PRODUCT[name]} behaves like {name}."
+        line = f"The settings with which {SYSTEM_OF_PRODUCT[name]} behaves like {_in_sentence(name)}."
         usage = (
             f"To use them: `{like_line(name)}`. Your own keys win. Those under `workload` apply to each workload that "
             "calls the system."
