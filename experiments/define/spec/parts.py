@@ -27,6 +27,7 @@ from splitbrain.experiments.define.spec.client_pools import is_sizable, pool_sha
 from splitbrain.experiments.define.spec.election_timeouts import slowest_round_trip_ns, with_election_timeouts
 from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
+from splitbrain.experiments.define.spec.messages import LIKE
 from splitbrain.experiments.define.spec.models import (
     MAX_NODES,
     ClusterFile,
@@ -128,8 +129,11 @@ def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
 
 
 def _own_settings_with_model(kind: type[S], given: Mapping[str, Any] | None) -> tuple[S, FileModel]:
+    given = dict(given or {})
+    if given.get(LIKE, "") is None and LIKE not in getattr(kind, "__struct_fields__", ()):
+        del given[LIKE]  # an override has turned it off
     try:
-        model = settings_model(kind).model_validate(given or {})
+        model = settings_model(kind).model_validate(given)
         return settings_of(kind, model), model
     except Unreadable as error:
         raise WrongSettings([(mistake.path, mistake.message) for mistake in error.mistakes]) from error

@@ -68,6 +68,7 @@ def election_values(settings):
         ({"raft": {"like": "paper", "mutant": "half-is-majority"}}, PAPER),
         ({"use": "own.py:Plain", "with": {"like": "paper"}}, PAPER),
         ({"use": "own.py:Plain", "mutant": "own.py:Plain", "with": {"like": "paper"}}, PAPER),
+        ({"use": "own.py:Plain", "with": {"like": None}}, DERIVED),
         ({"use": "own.py:Patient", "with": {"like": "paper"}}, PAPER | PATIENT),
     ],
 )
