@@ -115,8 +115,8 @@ class FirstLeads(Raft):
         self.heard_ns -= self.settings.election_timeout_ns[0]  # or the others would refuse their votes for that long
 
     def drawn_timeout_ns(self) -> int:
-        first = self.node.id == 0 and self.term == 0
-        return 1000 if first else self.settings.election_timeout_ns[1]
+        is_first_draw = self.node.id == 0 and not self.timeout_ns
+        return 1000 if is_first_draw else self.settings.election_timeout_ns[1]
 
 
 class FirstWrites(FirstLeads):

@@ -18,7 +18,7 @@ def document(mutant: str, chaos: list[dict[str, Any]], **more: Any) -> dict[str,
     return {
         "name": "steered",
         "cluster": {"nodes": 3},
-        "system": {"raft": {"mutant": mutant, **more.pop("raft", {})}},
+        "system": {"raft": {"like": "paper", "mutant": mutant, **more.pop("raft", {})}},
         "workload": {
             "register": {"clients": 2, "keys": 1, "rate": "20/s", "timeout": "500ms", **more.pop("register", {})}
         },
