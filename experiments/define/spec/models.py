@@ -43,6 +43,7 @@ from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.products import like_key, pasted
 from splitbrain.experiments.define.spec.quantities import MAX_WHOLE
 from splitbrain.experiments.define.spec.schedule import AFFECTED, MAX_STEPS, by_mix, chaos_model, choice, step_model
+from splitbrain.experiments.define.spec.short_forms import long_choice
 from splitbrain.experiments.define.spec.sizing import SizeFile
 from splitbrain.experiments.measure.checkers import CHECKERS
 from splitbrain.experiments.measure.workloads import WORKLOADS
@@ -407,7 +408,7 @@ def file_model() -> type[ExperimentFile]:
     named = _one_of("NamedWorkload", kinds, OWN_WORKLOAD | LISTED_WORKLOAD)
     workloads = OneOf(
         lambda value: not isinstance(value, list),
-        Prepared(_nest_user_settings, _by_name(workload, own="use")),
+        Prepared(_nest_user_settings, _by_name(workload)),
         ListOf(Prepared(_nest_user_settings, kind_of(named))),
     )
     steps = Limited(ListOf(Part(step_model)), Limits(max_length=MAX_STEPS))
@@ -415,8 +416,8 @@ def file_model() -> type[ExperimentFile]:
     check = OneOf(lambda value: isinstance(value, str), kind_of(str), Part(check_model))
     kinds_of_keys: dict[str, Kind] = {
         "cluster": Part(cluster_model),
-        "system": _by_name(system, own="use"),
-        "services": MappingOf(Prepared(groups_apart, _by_name(service, own="use"))),
+        "system": _by_name(system),
+        "services": MappingOf(Prepared(groups_apart, _by_name(service))),
         "workload": workloads,
         "chaos": OneOf(lambda value: not isinstance(value, list), chaos, steps),
         "check": ListOf(check),
@@ -453,18 +454,9 @@ def _one_of(
     return model
 
 
-def _by_name(model: type[FileModel], own: str = "") -> Kind:
-    """The model, or just the name of a choice whose settings all have defaults: `system: raft`.
-
-    `own` is the key for a user-defined class, if one is allowed: `system: store.py:Store`.
-    """
-
-    def read(value: Any) -> Any:
-        if not isinstance(value, str):
-            return value
-        return {own: value} if own and ":" in value else {value: {}}
-
-    return Prepared(read, kind_of(model))
+def _by_name(model: type[FileModel]) -> Kind:
+    """The model, or just the name of a choice whose settings all have defaults: `system: raft`."""
+    return Prepared(long_choice, kind_of(model))
 
 
 class RaftOfService(Kind):

@@ -16,6 +16,7 @@ from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.define.spec.election_timeouts import fields_with_raft, has_built_in_default
 from splitbrain.experiments.define.spec.messages import LIKE
 from splitbrain.experiments.define.spec.overrides import SETTINGS
+from splitbrain.experiments.define.spec.short_forms import long_choice
 from splitbrain.experiments.define.spec.systems import own_system
 
 HAS_PAPER_DEFAULTS = "$paper"  # the mark, a key of the file
@@ -37,9 +38,7 @@ def with_paper_defaults(document: dict[str, Any]) -> dict[str, Any]:
 
 def _system_with_defaults(written: Any) -> Any:
     """A system or a service. It keeps its short form unless it has a Raft."""
-    part = written
-    if isinstance(written, str):
-        part = {"use": written} if ":" in written else {written: {}}
+    part = long_choice(written)
     if not isinstance(part, dict):
         return written
     for key, kind in _settings_in(part):
@@ -62,7 +61,8 @@ def _settings_with_defaults(kind: type[Settings], written: Any) -> Any:
         return written
     own = written or {}
     if issubclass(kind, RaftSettings):
-        return own if LIKE in own and LIKE not in kind.__struct_fields__ else _earlier_defaults(kind) | own
+        names_product = own.get(LIKE) is not None and LIKE not in kind.__struct_fields__
+        return own if names_product else _earlier_defaults(kind) | own
     rafts = {}
     for name, inner in fields_with_raft(kind).items():
         key, is_optional = file_key(name), field_types(kind)[name] is not inner

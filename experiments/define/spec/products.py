@@ -26,6 +26,7 @@ from splitbrain.experiments.define.spec.messages import LIKE, PAPER, SYSTEM_OF_P
 from splitbrain.experiments.define.spec.overrides import ENTRIES, SETTINGS, TIMES
 from splitbrain.experiments.define.spec.paper_defaults import with_paper_defaults
 from splitbrain.experiments.define.spec.problem import Path, Problem, path_text
+from splitbrain.experiments.define.spec.short_forms import long_choice
 from splitbrain.experiments.define.spec.systems import own_system
 from splitbrain.experiments.measure.workloads import WORKLOADS
 from splitbrain.experiments.measure.workloads.named import load_workload
@@ -177,7 +178,7 @@ def _cluster_keys(keys: Mapping[str, Any], document: Mapping[str, Any]) -> dict[
 def _workloads_calling(document: dict[str, Any], system: Path) -> Iterator[tuple[Path, type[Workload], dict[str, Any]]]:
     """The path, class and settings of each workload that calls a system. Short forms become mappings, in place."""
     if isinstance(name := document.get("workload"), str):
-        document["workload"] = {"use": name} if ":" in name else {name: {}}
+        document["workload"] = long_choice(name)
     written = document.get("workload")
     items: dict[Path, Any] = {("workload",): written}
     if isinstance(written, list):

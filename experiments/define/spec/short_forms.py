@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 from functools import cache
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import msgspec
 
@@ -73,6 +73,13 @@ def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
         case () | ("variants" | "scenarios" | "matrix" | "cluster" | "services" | "chaos" | "hunt" | "workload", *_):
             return _each(tree, lambda keys, value: expanded(value, (*path, *keys), is_override=is_override))
     return tree
+
+
+def long_choice(written: Any) -> Any:
+    """A system or a workload as a mapping, if it is only a name (`raft`) or a user's class (`store.py:Store`)."""
+    if not isinstance(written, str):
+        return written
+    return {"use": written} if ":" in written else {written: {}}
 
 
 def long_path(dotted: str, place: Keys = ()) -> str:

@@ -39,6 +39,7 @@ from splitbrain.experiments.define.spec.products import pasted
 from splitbrain.experiments.define.spec.restart_ends import without_restart_ends
 from splitbrain.experiments.define.spec.service_roles import service_roles
 from splitbrain.experiments.define.spec.setting_text import duration_text
+from splitbrain.experiments.define.spec.short_forms import long_choice
 from splitbrain.experiments.measure import expect
 from splitbrain.experiments.measure.checkers.checker import split_check_name
 from splitbrain.experiments.measure.checkers.internal.recovery_phase import WITHIN_NS
@@ -280,9 +281,7 @@ def _search_space(tree: Tree, file: Any, variant: str | None, mutant: str | None
 
 def _system_of(part: Any) -> dict[str, Any]:
     """A system or a service in the long form, with its settings as a mapping."""
-    if isinstance(part, str):
-        return {"use": part} if ":" in part else {part: {}}
-    return {key: {} if value is None and key in SYSTEMS else value for key, value in part.items()}
+    return {key: {} if value is None and key in SYSTEMS else value for key, value in long_choice(part).items()}
 
 
 def expectations_of_one_run(lines: Iterable[str], variant: str | None) -> list[str]:
