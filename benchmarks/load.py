@@ -112,7 +112,7 @@ class FirstLeads(Raft):
 
     def start(self) -> None:
         super().start()
-        self.heard_ns -= self.settings.election_timeout_ns[0]  # or the others would refuse their votes for that long
+        self.allow_votes_at_once()
 
     def drawn_timeout_ns(self) -> int:
         is_first_draw = self.node.id == 0 and not self.timeout_ns

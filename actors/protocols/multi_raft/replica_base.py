@@ -81,7 +81,7 @@ class ReplicaBase(Raft):
         """
         super().start()
         if self.term == 0 or (self.term == 1 and self.home is None):
-            self.heard_ns -= self.settings.election_timeout_ns[0]
+            self.allow_votes_at_once()
 
     def first_candidates(self) -> Sequence[NodeId]:
         """In the order of its range, which differs from group to group, so that a region's servers share the lead."""

@@ -273,9 +273,12 @@ class RaftBase(Actor):
 
     def skip_shortest_timeout(self) -> None:
         """A new server has no leader to wait for, and has promised nothing. The random part keeps candidates apart."""
-        shortest_ns = self.settings.election_timeout_ns[0]
-        self.heard_ns -= shortest_ns
-        self.node.set_timer("election", max(0, self.timeout_ns - shortest_ns))
+        self.allow_votes_at_once()
+        self.node.set_timer("election", max(0, self.timeout_ns - self.settings.election_timeout_ns[0]))
+
+    def allow_votes_at_once(self) -> None:
+        """A sticky server otherwise refuses its vote for the shortest timeout after its start."""
+        self.heard_ns -= self.settings.election_timeout_ns[0]
 
     def first_candidates(self) -> Sequence[NodeId]:
         """The servers that may lead the initial configuration. Call it before the disk's configuration is loaded."""
