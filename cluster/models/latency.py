@@ -66,18 +66,22 @@ class Profile(msgspec.Struct, frozen=True, kw_only=True):
         source, target = self.region_of(source), self.region_of(target)
         return source == target or target in self.rtt_ms.get(source, ())
 
-    def round_trip_ms(self, source: str, target: str) -> float:
-        """Between two regions or zones. Raises KeyError for a pair that was not measured."""
+    def round_trip_ms(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> float:
+        """Between two regions or zones. Raises KeyError for a pair that was not measured.
+
+        `inside_region_rtt_ns` is a cluster's own value, which replaces the profile's inside every region.
+        """
         region, target_region = self.region_of(source), self.region_of(target)
         if region != target_region:
             return self.rtt_ms[region][target_region]
+        if inside_region_rtt_ns is not None:
+            return inside_region_rtt_ns / 1e6
         return self.inside_ms(region) if source == target else max(self.inside_ms(region), BETWEEN_ZONES_RTT_MS)
 
     def trip(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> Trip:
         """The distribution of one-way trips between two regions or zones. Raises as `round_trip_ms`."""
-        rtt_ns = round(self.round_trip_ms(source, target) * 1e6)
+        rtt_ns = round(self.round_trip_ms(source, target, inside_region_rtt_ns) * 1e6)
         if self.region_of(source) == self.region_of(target):
-            rtt_ns = rtt_ns if inside_region_rtt_ns is None else inside_region_rtt_ns
             deviation_ms, spike_ms = self.jitter_inside_region_ms, self.spike_inside_region_ms
         else:
             deviation_ms, spike_ms = self.jitter_ms, self.spike_ms

@@ -4,7 +4,6 @@ Each check yields (path in the file, message).
 """
 
 from collections.abc import Iterator
-from typing import Any
 
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
@@ -26,6 +25,7 @@ from splitbrain.experiments.define.spec.parts import (
     all_regions,
     chosen,
     has_preload,
+    part_of_service,
     placed,
     settings_within,
     system_in,
@@ -112,17 +112,18 @@ def _systems(file: ExperimentFile) -> Iterator[Finding]:
         yield ("system",), "`system` and `services` are alternatives; leave one out"
     elif file.services is not None:
         for name, service in file.services.items():
-            yield from _system(file, name, service, ("services", name))
+            yield from _system(file, name)
             if service.groups is not None:  # for raft, `groups` was already expanded
                 yield ("services", name, "groups"), "only raft can be many groups: groups: 8, raft: {}"
     elif file.system is not None:
-        yield from _system(file, ALONE, file.system, ("system",))
+        yield from _system(file, ALONE)
     else:
         yield (), f"name a system, such as system: raft; there are {', '.join(SYSTEMS)}, and services: for several"
 
 
-def _system(file: ExperimentFile, service: str, choice: Any, here: Path) -> Iterator[Finding]:
+def _system(file: ExperimentFile, service: str) -> Iterator[Finding]:
     """Check that exactly one system is named, that its settings are consistent, and that its mutant exists."""
+    here, choice = part_of_service(file, service)
     names = [*chosen(choice, SYSTEMS), *(["use"] if choice.use is not None else [])]
     if len(names) != 1:
         there_are = f"there are {', '.join(SYSTEMS)}, and use: path/to/file.py:ClassName"

@@ -14,24 +14,23 @@ from msgspec.structs import replace
 from splitbrain.actors.annotations import declaring_class, field_types
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS, Settings
-from splitbrain.cluster.models.latency import Profile
+from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
 from splitbrain.experiments.define.spec.file_model import FileModel
 
 ROUND_TRIPS = 5
 ROUNDED_TO_NS = 50 * MS
 
 
-def slowest_round_trip_ns(places: Iterable[str], profile: Profile, inside_region_ns: int | None) -> int:
-    """The slowest round trip between any two servers in these regions or zones; 0 if there is no pair."""
-
-    def round_trip_ns(source: str, target: str) -> int:
-        if inside_region_ns is not None and profile.region_of(source) == profile.region_of(target):
-            return inside_region_ns
-        return round(profile.round_trip_ms(source, target) * MS)
-
+def slowest_round_trip_ns(places: Iterable[str], latency: str | Profile, inside_region_ns: int | None) -> int:
+    """The slowest round trip between any two servers in these regions or zones; 0 if none is known."""
+    try:
+        profile = profile_of(latency)
+    except UnknownProfile:  # a file's checks report that, and a stored run may come from another installation
+        return 0
     servers = Counter(places)
     pairs = ((source, target) for source in servers for target in servers if source != target or servers[source] > 1)
-    return max((round_trip_ns(*pair) for pair in pairs if profile.has_trip(*pair)), default=0)
+    round_trips_ms = (profile.round_trip_ms(*pair, inside_region_ns) for pair in pairs if profile.has_trip(*pair))
+    return round(max(round_trips_ms, default=0) * MS)
 
 
 def with_election_timeouts[S: Settings](settings: S, written: FileModel | None, round_trip_ns: int) -> S:

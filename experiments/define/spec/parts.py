@@ -51,6 +51,7 @@ __all__ = [
     "latency_of",
     "model_of",
     "own_settings",
+    "part_of_service",
     "placed",
     "profile_in",
     "regions_of",
@@ -279,13 +280,17 @@ def _virtual_by_default(system: ChosenSystem, choice: Any) -> ChosenSystem:
     return system._replace(settings=msgspec.structs.replace(system.settings, clock="virtual"))
 
 
+def part_of_service(file: ExperimentFile, service: str) -> tuple[Path, Any]:
+    """The path and the content of the part of a file that names a service's system."""
+    return (("system",), file.system) if file.services is None else (("services", service), file.services[service])
+
+
 def system_in(file: ExperimentFile, service: str) -> ChosenSystem:
     """The one system that a service names, built-in or user-defined.
 
     Raises: NoSuchClass, WrongSettings for a user-defined class.
     """
-    choice: Any = file.system if file.services is None else file.services[service]
-    path: Path = ("system",) if file.services is None else ("services", service)
+    path, choice = part_of_service(file, service)
     if choice.use is not None:
         own_system(choice.use)  # even with a mutant, because a hunt runs both
         reference = choice.mutant or choice.use
@@ -302,10 +307,9 @@ def system_in(file: ExperimentFile, service: str) -> ChosenSystem:
 
 @lru_cache(maxsize=4)  # each check of a file looks up its systems again
 def _round_trips_ns(file: ExperimentFile) -> dict[str, int]:
-    """Service -> the slowest round trip between its servers; 0 without a valid profile, which other checks report."""
-    profile = profile_in(file)
+    """Service -> the slowest round trip between its servers."""
     return {
-        service: slowest_round_trip_ns(places, profile, file.cluster.inside_region) if profile else 0
+        service: slowest_round_trip_ns(places, latency_of(file), file.cluster.inside_region)
         for service, places in placed(file).items()
     }
 

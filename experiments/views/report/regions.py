@@ -22,9 +22,7 @@ def section(plan: Plan) -> Markup:
 def rtt_ms(plan: Plan, profile: Profile, source: str, target: str) -> float | None:
     """The median round trip from a region to a region, None if it was not measured."""
     inside_ns = plan.cluster.inside_region_rtt_ns
-    if inside_ns is not None and profile.region_of(source) == profile.region_of(target):
-        return inside_ns / 1e6
-    return profile.round_trip_ms(source, target) if profile.has_trip(source, target) else None
+    return profile.round_trip_ms(source, target, inside_ns) if profile.has_trip(source, target) else None
 
 
 def _about(plan: Plan, profile: Profile, names: list[str]) -> str:

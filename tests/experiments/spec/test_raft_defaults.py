@@ -4,10 +4,12 @@ import json
 
 import pytest
 import yaml
+from msgspec.structs import replace
 from support.command import splitbrain
 from support.releases import LAST
 
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.experiments.define.plan.parameters import default_parameters_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
 
 FAR = {"regions": {"a": 1, "b": 1, "c": 1}, "latency": {"a": {"b": "20ms", "c": "201ms"}, "b": {"c": "90ms"}}}
@@ -116,6 +118,7 @@ def test_validate_shows_the_timeout_and_takes_the_paper_for_no_etcd(tmp_path):
     ("system", "values"),
     [
         ("raft", PAPER),
+        ({"raft": {"like": None}}, PAPER),
         ({"raft": {"pre_vote": True}}, PAPER | {"pre_vote": True}),
         (
             {"raft": {"like": "etcd"}},
@@ -124,6 +127,7 @@ def test_validate_shows_the_timeout_and_takes_the_paper_for_no_etcd(tmp_path):
         ("multi-raft", GUARDED),
         ("transactions", GUARDED),
         ("own.py:Plain", PAPER),
+        ({"use": "own.py:Plain", "with": {"like": None}}, PAPER),
         ("own.py:Patient", PAPER | PATIENT),
     ],
 )
@@ -133,3 +137,10 @@ def test_a_file_that_the_last_release_stored_keeps_its_values(system, values, tm
     (tmp_path / "experiment.yaml").write_text(yaml.safe_dump(FILE | {"system": "dynamo", "variants": variants}))
     plans = splitbrain("validate", "experiment.yaml", "--plan", "--json").document["plans"]
     assert election_values(plans[1]["system"]["settings"]) == values
+
+
+@pytest.mark.parametrize("system", ["raft", "dynamo"])
+def test_a_plan_whose_profile_is_unknown_here_has_default_parameters(system):
+    plan = plan_of(FILE | {"system": system})
+    plan = replace(plan, cluster=replace(plan.cluster, latency="of-another-installation"))
+    assert default_parameters_of(plan)["cluster.latency"] == "of-another-installation"
