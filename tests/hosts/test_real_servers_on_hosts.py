@@ -86,7 +86,8 @@ def test_a_signal_ends_all_runs_on_all_machines(machines: Machines, signal, code
     chaos = [{"at": "100ms", "pause": {"nodes": "n2"}}]
     running = start_shell_servers(machines, f"setsid sleep 1000 & {SERVE}", repeat=5, duration="500s", chaos=chaos)
     running.until(lambda entry: isinstance(entry.item, FaultInjected))
-    until(lambda: len(list(machines.head.path(STORE).glob("*/plan.json"))) == 2, "the second machine's run")
+    # An interrupted run that has recorded nothing leaves no folder.
+    until(lambda: sum(isinstance(entry.item, FaultInjected) for entry in running.told()) == 2, "the second run's fault")
     running.signal(signal)
     ended = running.end()
     assert ended.code == code, ended.out + ended.said

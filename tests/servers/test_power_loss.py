@@ -57,13 +57,14 @@ def test_a_safe_server_is_never_accused_under_random_losses_of_power(ray_session
     """A search has thirty runs of each. The seeds are new, because no seed repeats a run of real servers anyway."""
     nodes, settings = SAFE[system]
     torn = {"power_loss": {"nodes": "all", "lose": "part"}, "during": "sync", "allow_empty": True}
+    # On a busy machine the first write takes seconds, and without one there is nothing to lose.
     chaos = [
-        {"random": {"between": "2s", "heal": "700ms"}, "start": "500ms", "power_loss": {"nodes": "random"}},
-        {"at": "500ms..3s", **torn, "for": "200ms"},
+        {"random": {"between": "2s", "heal": "700ms"}, "start": "4500ms", "power_loss": {"nodes": "random"}},
+        {"at": "4500ms..7s", **torn, "for": "200ms"},
         # On a busy machine the earlier restarts may last until the end.
-        {"at": "4s..6s", "power_loss": {"nodes": "all"}, "for": "200ms", "allow_empty": True},
+        {"at": "8s..10s", "power_loss": {"nodes": "all"}, "for": "200ms", "allow_empty": True},
     ]
-    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "7s", seed=secrets.randbelow(1_000_000), repeat=BATCH)
+    runs = runs_of(tmp_path, nodes, {system: settings}, chaos, "11s", seed=secrets.randbelow(1_000_000), repeat=BATCH)
     assert all(run.recording().faults for run in runs)
     assert [verdict.reason for run in runs for verdict in run.verdicts.values() if verdict.valid is not True] == []
 

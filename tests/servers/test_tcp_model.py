@@ -46,7 +46,7 @@ def linux_gaps_ms(tmp_path_factory):
         "name": "streams",
         "cluster": {"regions": {HOME: 5, FAR: 3}, "latency": "aws-2025"},
         "system": {"server": {"run": [f"{sys.executable} {tcp_stream.__file__}"], "client": "idle.py:Idle"}},
-        "workload": {"register": {"clients": 2, "rate": "1/s", "mix": {"read": "100%"}}},
+        "workload": {"register": {"clients": 2, "rate": "20/s", "mix": {"read": "100%"}}},
         "duration": f"{END_MS}ms",
         "chaos": steps,
     }
