@@ -59,6 +59,11 @@ def last(server: Prometheus, sent: Sent, name: str, run: str, by: str = "") -> d
     return server.values(query, at_s=sent.end_ns / 1e9 + 0.01)
 
 
+def scheduled_operations(server: Prometheus, run: StoredRun, at_s: float) -> float:
+    counters = f'{{__name__=~"splitbrain_operations(_unsent)?_total", run="{run.origin.run}"}}'
+    return server.values(f"sum(last_over_time({counters}[1h]))", at_s=at_s)[""]
+
+
 def hours_long(run: str, hours: float) -> Series:
     """A run whose only gauge is its minutes."""
     minutes, labels = range(int(hours * 60) + 1), (("run", run),)
@@ -179,7 +184,7 @@ def test_a_run_on_ray_is_sent_at_its_true_wall_time(tmp_path: Path, server: Prom
     assert float(elapsed["values"][-1][1]) > 6, "the last operations end after the planned duration"
     metrics = server.values(f"sum by (name) (splitbrain_run_metric{of_run})", at_s=now_s)
     assert metrics["name=availability"] == run.summary.metrics["availability"]
-    (count,) = server.values(f"sum(last_over_time(splitbrain_operations_total{of_run}[1h]))", at_s=now_s).values()
+    count = scheduled_operations(server, run, now_s)
     assert count == pytest.approx(run.summary.metrics["operations"], abs=4)  # each client may have one open
 
 
@@ -195,8 +200,8 @@ def test_runs_on_ray_overlap_and_each_is_sent_from_start_to_end(tmp_path: Path, 
         of_run = f'{{run="{run.origin.run}"}}'
         (elapsed,) = server.ask("query", query=f"splitbrain_run_elapsed_seconds{of_run}[1h]", time=now_s)["result"]
         sent_s.append([time_s for time_s, _ in elapsed["values"]])
-        counts = server.values(f"sum(last_over_time(splitbrain_operations_total{of_run}[1h]))", at_s=now_s)
-        assert counts[""] == pytest.approx(run.summary.metrics["operations"], abs=4)  # each client may have one open
+        count = scheduled_operations(server, run, now_s)
+        assert count == pytest.approx(run.summary.metrics["operations"], abs=4)  # each client may have one open
         assert list(server.values(f"splitbrain_run_ok{of_run}", at_s=now_s).values()) == [run.summary.ok]
     first_s, second_s = sent_s
     assert max(first_s[0], second_s[0]) < min(first_s[-2], second_s[-2]), "both were sent before either ended"
