@@ -134,7 +134,7 @@ def test_an_answer_is_for_the_mystery_shown_last_unless_another_is_chosen(teache
 @pytest.mark.slow
 def test_one_of_the_zoo_stands_among_others(teacher: Path) -> None:
     text = EXPERIMENT.replace(
-        "{use: ledger.py:Store, mutant: wrong.py:Forgetful}", "{raft: {mutant: half-is-majority}}"
+        "{use: ledger.py:Store, mutant: wrong.py:Forgetful}", "{raft: {like: paper, mutant: half-is-majority}}"
     )
     text = text.replace("nodes: 1", "nodes: 5").replace("[linearizable]", "[raft-safety]")
     (teacher / "raft.yaml").write_text(text.replace("crash: {nodes: n1}, for: 50ms", "partition: {halves: random}"))

@@ -221,7 +221,7 @@ def test_the_first_screen_has_a_picture(browser, pages, kind):
 
 @pytest.mark.slow
 def test_a_sort_by_latency_ascends_between_its_labels(browser, pages):
-    seen = browser.open(pages["sweep"])
+    seen = browser.open(pages["designs"])
     seen.page.get_by_role("button", name="p50", exact=True).click()
     rows = seen.page.evaluate("""() => {
         const column = document.querySelector(".designs [aria-sort]").cellIndex;
