@@ -84,7 +84,7 @@ def ran(folder, *options, **keys):
 def group(tmp_path_factory):
     folder = tmp_path_factory.mktemp("shop")
     variants = {"calm": {"chaos": []}, "paused": {}}
-    expect = ["charged_once is invalid in some run", "double_charges <= second_tries"]
+    expect = ["paused: charged_once is invalid in some run", "double_charges <= second_tries"]
     file = written(folder, variants=variants, expect=expect)
     return folder, splitbrain("run", file, store=folder / "runs")
 
@@ -97,7 +97,6 @@ def test_a_check_may_fail_in_some_run(group):
     assert "NOT OK" not in said.out
     assert "double charges" in said.out
     everything = splitbrain("show", "@last-group", store=folder / "runs").out
-    assert "charged_once failed in 1 of 2 runs" in everything
     assert "charged_once failed in 1 of 1 run, as expected" in everything
 
 

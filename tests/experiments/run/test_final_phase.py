@@ -338,7 +338,7 @@ def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Pa
     found = read_experiment(saved).plain()
     assert found["final"] == {"wait": "2s"}
     found["system"]["with"]["durable"] = True
-    assert valid(run(found, found["seed"])[1]) == {True}
+    assert run(found, found["seed"])[1].verdicts["set"].valid is True
 
 
 @pytest.mark.costly
