@@ -1,6 +1,6 @@
 name: raft
 cluster: {nodes: 3}
-system: {raft: {election_timeout: 500ms..1s, first_leader: n1}}
+system: {raft: {like: paper, election_timeout: 500ms..1s, first_leader: n1}}
 workload: {register: {rate: 20/s, timeout: 600ms}}
 variants:
   plain: {}
