@@ -277,7 +277,7 @@ class RaftBase(Actor):
         self.node.set_timer("election", max(0, self.timeout_ns - self.settings.election_timeout_ns[0]))
 
     def allow_votes_at_once(self) -> None:
-        """A sticky server otherwise refuses its vote for the shortest timeout after its start."""
+        """End the refusal of votes that follows a start. Only a server that has promised no leader may do so."""
         self.heard_ns -= self.settings.election_timeout_ns[0]
 
     def first_candidates(self) -> Sequence[NodeId]:

@@ -15,7 +15,14 @@ from splitbrain.experiments.define.spec.fields import settings_model
 from splitbrain.experiments.define.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.define.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.define.spec.models import MAX_NODES, ExperimentFile
-from splitbrain.experiments.define.spec.parts import chosen, model_of, placed_in_regions, systems_of, workloads_of
+from splitbrain.experiments.define.spec.parts import (
+    chosen,
+    model_of,
+    part_of_service,
+    placed_in_regions,
+    systems_of,
+    workloads_of,
+)
 from splitbrain.experiments.define.spec.problem import Path
 from splitbrain.experiments.define.spec.products import Like, origin_of
 from splitbrain.experiments.define.spec.setting_needs import NEEDS, RETRY, Need, Possible
@@ -74,7 +81,7 @@ def _parts(file: ExperimentFile) -> Iterator[Part]:
     """The built-in systems and workloads. A user-defined class, even a mutant, may read any setting."""
     for (service, system), regions in zip(systems_of(file).items(), placed_in_regions(file).values(), strict=True):
         if ":" not in system.name + (getattr(system.settings, "mutant", None) or ""):
-            choice: Any = file.system if file.services is None else file.services[service]
+            _, choice = part_of_service(file, service)
             needs = RETRY | NEEDS.get(system.name, {})
             yield Part(system.path, model_of(choice, system.name), system.settings, needs, regions)
     for index, workload in enumerate(workloads_of(file)):

@@ -1,4 +1,7 @@
-"""Expands the short forms of a file, such as `kill: leader`, before overrides are merged. No other code sees them."""
+"""Expands the short forms of a file, such as `kill: leader`, before overrides are merged.
+
+Only the bare name of a system or a workload stays until the file is parsed; `long_choice` expands it.
+"""
 
 from collections import Counter
 from collections.abc import Callable

@@ -220,15 +220,16 @@ def test_the_first_screen_has_a_picture(browser, pages, kind):
 
 
 @pytest.mark.slow
-def test_a_sort_by_latency_ascends_between_its_labels(browser, pages):
-    seen = browser.open(pages["designs"])
+@pytest.mark.parametrize("kind", ["sweep", "designs"])
+def test_a_sort_by_latency_ascends_between_its_labels(browser, pages, kind):
+    seen = browser.open(pages[kind])
     seen.page.get_by_role("button", name="p50", exact=True).click()
     rows = seen.page.evaluate("""() => {
         const column = document.querySelector(".designs [aria-sort]").cellIndex;
         return [...document.querySelector(".designs tbody").rows].map(row => [
             getComputedStyle(row.cells[0], "::before").content !== "none", parseFloat(row.cells[column].innerText)]);
     }""")
-    assert any(has_label for has_label, _ in rows)
+    assert any(has_label for has_label, _ in rows) == (kind == "designs")
     for (_, earlier_ms), (has_label, later_ms) in pairwise(rows):
         assert has_label or earlier_ms <= later_ms
 

@@ -338,7 +338,9 @@ def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Pa
     found = read_experiment(saved).plain()
     assert found["final"] == {"wait": "2s"}
     found["system"]["with"]["durable"] = True
-    assert run(found, found["seed"])[1].verdicts["set"].valid is True
+    _, judged = run(found, found["seed"])
+    assert judged.verdicts["set"].valid is True
+    assert False not in valid(judged)  # the schedule is unknown: only the final read follows the restart
 
 
 @pytest.mark.costly
