@@ -163,7 +163,7 @@ test: test-parts ## lint, types and the fast tests: about 4 minutes
 test-ci: ## the same with clang-tidy and all tests that are not slow: about 25 minutes
 	@$(SUBMAKE) test PASSED=$(PASSED)-ci PARTS="$(PARTS) clang-tidy" SELECT="not slow" EXAMPLES=normal RAY_JOBS=2
 
-test-slow: ## the slow tests, or those in FOLDERS="tests/cli tests/ui": up to 2 hours
+test-slow: ## the slow tests, or those in FOLDERS="tests/cli tests/ui": about 3 hours
 	$(if $(WRONG_FOLDERS),$(error no such folder of tests: $(WRONG_FOLDERS); name one like tests/experiments/metrics))
 	@$(SUBMAKE) test PASSED=$(PASSED)-slow PARTS="test-ray test-sim" SELECT=slow EXAMPLES=normal RAY_JOBS=2
 
