@@ -215,8 +215,8 @@ def _answer_ns(file: ExperimentFile) -> int | None:
     costs = (cluster.cpu, cluster.capacity, cluster.bandwidth, cluster.disk_throughput)
     if any(costs) or file.system.use is not None or issubclass(system_of(file).kind, Service):
         return None
-    rtt_ms = profile.inside_ms(profile.region_of(regions.pop()))
-    rtt_ns = round(rtt_ms * MS) if cluster.inside_region is None else cluster.inside_region
+    region = regions.pop()
+    rtt_ns = round(profile.round_trip_ms(region, region, cluster.inside_region) * MS)
     return 2 * (rtt_ns + median_ns(cluster.model_dump()["fsync"]))
 
 
