@@ -339,8 +339,9 @@ def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Pa
     assert found["final"] == {"wait": "2s"}
     found["system"]["with"]["durable"] = True
     _, judged = run(found, found["seed"])
-    assert judged.verdicts["set"].valid is True
-    assert False not in valid(judged)  # the schedule is unknown: only the final read follows the restart
+    not_passed = {name: verdict.valid for name, verdict in judged.verdicts.items() if verdict.valid is not True}
+    assert "set" in judged.verdicts
+    assert not_passed == {"schedule": "unknown"}  # only the final read follows the restart
 
 
 @pytest.mark.costly
