@@ -103,11 +103,14 @@ def test_a_loss_that_only_the_servers_prove_is_worse(run):
         return {
             "cluster": {"latency": {"us": {"eu": "100ms"}}},
             "services": services,
-            "workload": {"set": {"rate": "40/s", "timeout": "1s"}},
+            "workload": {"register": {"rate": "40/s", "timeout": "1s"}},
+            "final": {},
             "chaos": [{"at": "3s", "for": "5s", "region_cut": {"region": "us"}}],
         }
 
-    assert losses(run(database("majority"), 6), run(database("none")))["writes_lost"].quote.clause.startswith("loses")
+    old, new = run(database("majority"), 6), run(database("none"))
+    assert not any(stored.summary.metrics["writes_missing"] for stored in new), "later writes hide the lost ones"
+    assert losses(old, new)["writes_lost"].quote.clause.startswith("loses")
 
 
 def test_a_start_that_outlasts_the_warm_up_is_worse(run):
