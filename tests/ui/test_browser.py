@@ -82,12 +82,14 @@ def test_the_address_holds_the_charts(visit, swept):
     page.select_option("#menu-baseline", label="raft fsync=4ms")
     page.wait_for_selector("html[data-drawn] .title:has-text('against raft fsync=4ms')")
     page.select_option("[data-choice=Runs] select", "2")
+    lines = "[data-chart=p50] .variant-line"
+    whole = page.get_attribute(lines, "d")
     page.get_by_label("Zoom in").click()
     page.wait_for_url("**ns=**")
-    lines = "[data-chart=p50] .variant-line"
-    before = page.get_attribute(lines, "d")
+    page.wait_for_selector(f"{lines}[d='{whole}']", state="detached")  # charts are drawn in the next frame
+    zoomed = page.get_attribute(lines, "d")
     page.reload()
-    page.wait_for_selector(f"{lines}[d='{before}']", state="attached")
+    page.wait_for_selector(f"{lines}[d='{zoomed}']", state="attached")
 
 
 @pytest.mark.slow
