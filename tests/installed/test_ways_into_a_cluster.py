@@ -65,6 +65,10 @@ def last_run(host):
     return load_run("@last", store=host.path("/home/work/runs"))
 
 
+def recorded_bytes(cluster):
+    return sum(path.stat().st_size for path in cluster.head.path("/tmp").glob("splitbrain-*/run/journal/*.msgpack"))
+
+
 def folders_of_runs(cluster):
     return [path for host in cluster for path in host.path("/tmp").glob("splitbrain-[0-9]*")]
 
@@ -112,8 +116,7 @@ def test_a_client_gets_the_recording_of_its_own_class(cluster):
 def test_a_client_gets_the_recording_after_an_interrupt(cluster):
     line = f"splitbrain run own.yaml --fabric ray --set duration=1h {CLIENT}"
     running = cluster.laptop.start(f"cd /home/work && echo $$ > pid && exec {line}", **TOKEN)
-    journals = "splitbrain-*/run/journal/*.msgpack"
-    until(lambda: sum(path.stat().st_size for path in cluster.head.path("/tmp").glob(journals)) > 10_000)
+    until(lambda: recorded_bytes(cluster) > 10_000)
     call(cluster.laptop, "kill -INT $(cat pid)")
     running.communicate(timeout=PATIENCE_S)
     assert last_run(cluster.laptop).stored.summary.interrupted
@@ -123,9 +126,8 @@ def test_a_client_gets_the_recording_after_an_interrupt(cluster):
 
 def test_a_run_whose_journal_is_gone_has_failed(cluster):
     running = cluster.laptop.start(f"cd /home/work && splitbrain run own.yaml --fabric ray {CLIENT}", **TOKEN)
-    journals = "splitbrain-*/run/journal/n1-0.msgpack"
-    until(lambda: list(cluster.head.path("/tmp").glob(journals)))
-    next(cluster.head.path("/tmp").glob(journals)).unlink()
+    until(lambda: recorded_bytes(cluster) > 1_000)  # a host that is still starting would notice the loss itself
+    next(cluster.head.path("/tmp").glob("splitbrain-*/run/journal/n1-0.msgpack")).unlink()
     running.communicate(timeout=PATIENCE_S)
     assert running.returncode == 3
     assert "n1-0.msgpack is missing" in last_run(cluster.laptop).stored.summary.failed
